@@ -1,6 +1,7 @@
 package dev.multipaxos;
 
 import java.util.List;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -301,6 +302,34 @@ public abstract sealed class PaxosException extends RuntimeException {
         /** {@return everything that is wrong, one sentence each} */
         public List<String> problems() {
             return List.of(problems);
+        }
+
+        @Override
+        public boolean mayHaveBeenApplied() {
+            return false;
+        }
+    }
+
+    /** A group does not run on this {@link PaxosHost}, or there is none of that name and type. Nothing was executed. */
+    public static final class NotHere extends PaxosException {
+        private static final long serialVersionUID = 1;
+
+        private final int[] hosts;
+
+        /**
+         * Reports a group that is elsewhere.
+         *
+         * @param message which one, and where it is
+         * @param hosts where it runs
+         */
+        public NotHere(String message, List<Integer> hosts) {
+            super(message, null);
+            this.hosts = hosts.stream().mapToInt(Integer::intValue).toArray();
+        }
+
+        /** {@return the hosts where it runs, ascending; none if there is no such group} */
+        public List<Integer> hosts() {
+            return IntStream.of(hosts).boxed().toList();
         }
 
         @Override

@@ -6,11 +6,9 @@ import dev.multipaxos.runtime.NodeStart;
 import dev.multipaxos.runtime.execution.NoState;
 import dev.multipaxos.runtime.loop.Joining;
 import dev.multipaxos.runtime.loop.NodeSettings;
-import dev.multipaxos.runtime.peer.Address;
 import dev.multipaxos.spi.DurableStorage;
 import dev.multipaxos.spi.Transport;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -555,18 +553,18 @@ public final class PaxosNode<C, R> implements AutoCloseable {
          * @throws PaxosException.StartFailed if the storage or the address cannot be had, or the state machine threw
          */
         public PaxosNode<C, R> start() {
-            List<String> problems = problems();
+            Introduction self = new Introduction("node", node, membership, joining, bind);
+            List<String> problems = problems(self);
             if (!problems.isEmpty() || storage == null || transport == null) {
                 throw new PaxosException.InvalidConfiguration(problems);
             }
-            Membership founders = membership == null ? Membership.of(List.of()) : membership;
-            String address = bind != null ? bind : address(founders);
+
             return new PaxosNode<>(
                     NodeStart.start(new NodeSettings<>(
                             node,
                             group,
-                            founders,
-                            address,
+                            self.founders(),
+                            self.listensOn(),
                             storage,
                             transport,
                             timing,
@@ -585,80 +583,10 @@ public final class PaxosNode<C, R> implements AutoCloseable {
                     timing.callDeadline());
         }
 
-        /** {@return which group it is of} */
-        int group() {
-            return group;
-        }
-
-        /** {@return which node it is; 0 if that is to be found out} */
-        int node() {
-            return node;
-        }
-
-        /** {@return whether it was given a storage of its own} */
-        boolean hasStorage() {
-            return storage != null;
-        }
-
-        private String address(Membership founders) {
-            return joining != null
-                    ? joining.address()
-                    : founders.members().stream()
-                            .filter(member -> member.id() == node)
-                            .findFirst()
-                            .orElseThrow()
-                            .address();
-        }
-
-        private List<String> joinProblems(Joining wanted) {
-            List<String> problems = new ArrayList<>();
-            if (node < 0) {
-                problems.add("node id " + node + " must be positive");
-            }
-            String own = Address.remoteProblem(wanted.address());
-            if (!own.isEmpty()) {
-                problems.add("join: this node's address: " + own);
-            }
-            String zone = Member.zoneProblem(wanted.zone());
-            if (!zone.isEmpty()) {
-                problems.add("join: " + zone);
-            }
-            if (wanted.seeds().isEmpty()) {
-                problems.add("join: name the address of at least one member");
-            }
-            for (String seed : wanted.seeds()) {
-                String problem = Address.remoteProblem(seed);
-                if (!problem.isEmpty()) {
-                    problems.add("join: member at '" + seed + "': " + problem);
-                }
-            }
-            return problems;
-        }
-
-        private List<String> problems() {
-            List<String> problems = new ArrayList<>();
-            Membership founders = membership;
-            if (joining != null) {
-                problems.addAll(joinProblems(joining));
-            } else if (founders == null) {
-                problems.add(
-                        "member(id, membership) is missing: say which member this node is, and who all of them are;"
-                                + " or join(…), if the cluster runs already");
-            } else {
-                problems.addAll(founders.problems());
-                if (founders.members().stream().noneMatch(member -> member.id() == node)) {
-                    problems.add("node " + node + " is not among the members " + founders.members());
-                }
-                if (stateMachine instanceof NoState && founders.members().size() == 1) {
-                    problems.add(
-                            "a witness cannot found a cluster alone: at least one member must have a state machine");
-                }
-            }
-            if (storage == null) {
-                problems.add("storage(…) is missing: give the node a FileStorage");
-            }
-            if (transport == null) {
-                problems.add("transport(…) is missing: give the node a NettyTransport");
+        private List<String> problems(Introduction self) {
+            List<String> problems = self.problems(storage, transport);
+            if (stateMachine instanceof NoState && self.founders().members().size() == 1) {
+                problems.add("a witness cannot found a cluster alone: at least one member must have a state machine");
             }
             if (group <= 0) {
                 problems.add("group " + group + " must be positive");
@@ -669,10 +597,7 @@ public final class PaxosNode<C, R> implements AutoCloseable {
             if (version < 0) {
                 problems.add("version " + version + " must not be negative");
             }
-            String address = bind == null ? "" : Membership.addressProblem(bind);
-            if (!address.isEmpty()) {
-                problems.add("bind: " + address);
-            }
+
             problems.addAll(timing.problems());
             problems.addAll(limits.problems());
             problems.addAll(retention.problems());

@@ -104,6 +104,15 @@ final class Campaign {
         }
     }
 
+    void onLeaderLost(boolean campaigns, Effects effects) {
+        if (election.phase() == Election.Phase.FOLLOWING) {
+            election.onLeaderLost();
+            if (campaigns && election.mayLead()) {
+                preVote(effects);
+            }
+        }
+    }
+
     private void preVote(Effects effects) {
         if (lease.bars(self)) {
             return; // at another tick

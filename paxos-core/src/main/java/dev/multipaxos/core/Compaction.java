@@ -174,6 +174,13 @@ final class Compaction {
         return isCrowded() || (lacks && log.bytes() > parameters.retainedBytesMax());
     }
 
+    /** Lets all slots leave memory that may, and sees to it that the other executed ones may soon. */
+    void shed(Effects effects) {
+        long done = learner.executed();
+        sayToItself(done, effects);
+        log.dropUpTo(Math.min(done, holdsOf(self)));
+    }
+
     private boolean isOverBudget() {
         return log.top() - log.base() > parameters.ring() - parameters.alpha()
                 || log.bytes() > parameters.retainedBytesMax();

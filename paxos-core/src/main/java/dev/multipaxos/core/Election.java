@@ -169,6 +169,11 @@ final class Election {
         follow();
     }
 
+    /** The leader counts as silent, however lately it spoke. */
+    void onLeaderLost() {
+        patience = 0;
+    }
+
     /** Waits for a leader, from now on, for a random time. */
     void follow() {
         phase = Phase.FOLLOWING;

@@ -265,6 +265,10 @@ public final class Replica {
             lease.onAwait(earlier.nanos());
         } else if (input instanceof Input.MayGrantLeases permission) {
             lease.onMayGrant(permission.nanosMax());
+        } else if (input instanceof Input.LeaderLost lost) {
+            campaign.onLeaderLost(lost.campaigns(), effects);
+        } else if (input instanceof Input.Shed) {
+            compaction.shed(effects);
         }
         learner.advance(effects);
     }
@@ -605,6 +609,17 @@ public final class Replica {
      */
     public boolean wouldStore(Message.Accept accept) {
         return acceptor.wouldStore(accept);
+    }
+
+    /** {@return whether ticks would only tell that the leader lives: nothing is open, missing or under way} */
+    public boolean isAtRest() {
+        boolean isDone = isLeader()
+                ? proposer.isRecovered() && slotsInFlight() == 0 && !handingOver.isUnderWay()
+                : election.phase() == Election.Phase.FOLLOWING;
+        return isDone
+                && slotOut() > knownUpTo()
+                && register().isSettled()
+                && register().isMember(self);
     }
 
     /** {@return the highest ballot promised} */

@@ -7,7 +7,6 @@ import dev.multipaxos.runtime.calls.Call;
 import dev.multipaxos.runtime.calls.SnapshotCall;
 import dev.multipaxos.runtime.loop.Driver;
 import dev.multipaxos.runtime.loop.Ending;
-import dev.multipaxos.runtime.loop.Job;
 import dev.multipaxos.runtime.loop.LeaseClock;
 import dev.multipaxos.runtime.loop.Mail;
 import dev.multipaxos.runtime.loop.Mailbox;
@@ -26,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * The one thread that owns the protocol. A turn takes everything that has arrived, lets it happen, and pushes once: one hand-over
  * to the disk, one to the state machine, one flush to the network, whatever the number of commands.
  */
-final class EventLoop implements Job {
+final class EventLoop implements Turns {
     private static final Input TICK = new Input.Tick();
 
     /** Deadlines are looked at, and lost answers asked for again, once in so many nanoseconds. */
@@ -73,6 +72,8 @@ final class EventLoop implements Job {
     private long tickedNanos;
     private long sweptNanos;
     private long executedTold;
+    private boolean isVisited;
+    private int visitTicks;
 
     /**
      * Begins.
@@ -135,8 +136,17 @@ final class EventLoop implements Job {
         return tickedNanos + tickNanos;
     }
 
-    /** Lets everything happen that has arrived, and what is due. */
-    void turn() {
+    /** Takes a turn of a hosted node in which so many ticks pass, perhaps none, and deadlines are looked at. */
+    void visit(int ticks) {
+        isVisited = true;
+        visitTicks = ticks;
+        turn();
+        isVisited = false;
+        visitTicks = 0;
+    }
+
+    @Override
+    public void turn() {
         if (thread == null) {
             thread = Thread.currentThread();
         }
@@ -159,7 +169,12 @@ final class EventLoop implements Job {
         levels.notice();
         members.notice();
         intake.notice();
-        tick();
+        if (parts.host() == null) {
+            tick();
+        } else if (isVisited) {
+            pass(visitTicks, clock.nowNanos());
+            sweepGroup(clock.nowNanos());
+        }
         leadership.notice();
         leadership.handOvers().notice();
         submit();
@@ -225,15 +240,7 @@ final class EventLoop implements Job {
         }
         if (due > 0) {
             tickedNanos += due * tickNanos;
-            for (long left = Math.min(due, ticksAtOnceMax);
-                    left > 0 && parts.founding().isOver();
-                    left--) {
-                driver.handle(TICK);
-            }
-            parts.founding().ask(nowNanos);
-            long finished = parts.apply().finishedUpTo();
-            execution.look(finished, replica.isRebuilding() ? finished : replica.chosenUpTo(), nowNanos);
-            leadership.publish();
+            pass(Math.min(due, ticksAtOnceMax), nowNanos);
         }
         if (nowNanos - sweptNanos >= SWEEP_NANOS) {
             sweptNanos = nowNanos;
@@ -241,18 +248,33 @@ final class EventLoop implements Job {
         }
     }
 
-    private void sweep(long nowNanos) {
+    private void pass(long ticks, long nowNanos) {
+        for (long left = ticks; left > 0 && parts.founding().isOver(); left--) {
+            driver.handle(TICK);
+        }
+        parts.founding().ask(nowNanos);
+        long finished = parts.apply().finishedUpTo();
+        execution.look(finished, replica.isRebuilding() ? finished : replica.chosenUpTo(), nowNanos);
+        leadership.publish();
+    }
+
+    /** Does that part of a sweep which no host does for all of its groups together. */
+    private void sweepGroup(long nowNanos) {
         expireCalls(nowNanos);
         parts.snapshots().sweep();
         parts.raising().look();
         leadership.retry();
+        parts.copies().sweep(nowNanos);
+    }
+
+    private void sweep(long nowNanos) {
+        sweepGroup(nowNanos);
         changes.sweep(nowNanos);
         seeds.sweep(members.isMissingSome(), nowNanos);
         silence.sweep();
         borrower.sweep(nowNanos);
         preference.sweep(nowNanos);
         intake.disks().sweep();
-        parts.copies().sweep(nowNanos);
         host.look(nowNanos);
     }
 
@@ -280,8 +302,8 @@ final class EventLoop implements Job {
 
     // ---- the end
 
-    /** {@return whether no further turn is to be taken} */
-    boolean isStopping() {
+    @Override
+    public boolean isStopping() {
         return stopping;
     }
 
@@ -345,5 +367,10 @@ final class EventLoop implements Job {
     /** {@return which snapshots there are, and what becomes of them} */
     Snapshots snapshots() {
         return parts.snapshots();
+    }
+
+    /** {@return what it works with} */
+    LoopParts parts() {
+        return parts;
     }
 }

@@ -1,18 +1,18 @@
 package dev.multipaxos.runtime;
 
 import dev.multipaxos.NodeHealth;
+import dev.multipaxos.runtime.loop.NodeLog;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Says in the log why a node does not do its work: once that has lasted for a while, and then once a minute. Owned by
  * the event loop.
  */
 final class HealthLog {
-    private static final Logger LOG = LoggerFactory.getLogger(HealthLog.class);
+    private static final Logger LOG = NodeLog.of(HealthLog.class);
 
     private static final long LOOK_NANOS = 1_000_000_000;
     private static final long PATIENCE_NANOS = 10 * LOOK_NANOS; // an election, a start, a snapshot

@@ -20,6 +20,7 @@ import dev.multipaxos.runtime.execution.Interval;
 import dev.multipaxos.runtime.execution.ReadTask;
 import dev.multipaxos.runtime.execution.SnapshotRestorer;
 import dev.multipaxos.runtime.journal.JournalEvents;
+import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.runtime.peer.PeerEvents;
 import dev.multipaxos.runtime.peer.PeerGate;
 import dev.multipaxos.runtime.snapshot.SnapshotEvents;
@@ -37,11 +38,10 @@ import dev.multipaxos.wire.RuntimeRecord;
 import java.util.List;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** What other threads tell the event loop, handed to whoever it concerns. Owned by the event loop. */
 final class Inbox implements JournalEvents, PeerEvents, ExecutionEvents, CallEvents, SnapshotEvents {
-    private static final Logger LOG = LoggerFactory.getLogger(Inbox.class);
+    private static final Logger LOG = NodeLog.of(Inbox.class);
 
     private final int self;
     private final LoopParts parts;

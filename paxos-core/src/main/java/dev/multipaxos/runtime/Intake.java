@@ -5,6 +5,7 @@ import dev.multipaxos.core.Input;
 import dev.multipaxos.runtime.journal.DiskRoom;
 import dev.multipaxos.runtime.loop.NodeSettings;
 import dev.multipaxos.spi.DiskSpace;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Whether this node can take more values: what its disk has room for, and what waits for disk and state machine. Owned by the event
@@ -19,6 +20,7 @@ final class Intake {
     private final Leadership leadership;
     private final DiskRoom room;
     private final FullDisks disks;
+    private final Hosting.@Nullable Host host;
     private final int self;
     private final long backlogBytesMax;
     private final boolean isWitness;
@@ -32,6 +34,7 @@ final class Intake {
         this.room = new DiskRoom(settings.node(), parts.storage().writer()::space);
         this.disks = new FullDisks(
                 settings.node(), parts, clock, settings.timing().election().toNanos());
+        this.host = parts.host();
         this.self = settings.node();
         this.isWitness = parts.apply().isWitness();
         this.hangNanos = HANG_ELECTIONS * settings.timing().election().toNanos();
@@ -45,7 +48,8 @@ final class Intake {
     boolean isBehind() {
         return room.isShort()
                 || parts.storage().backlogBytes() > backlogBytesMax
-                || parts.apply().backlogBytes() > backlogBytesMax;
+                || parts.apply().backlogBytes() > backlogBytesMax
+                || (host != null && host.isBehind());
     }
 
     /** {@return whether the disk takes no more commands} */
@@ -77,7 +81,7 @@ final class Intake {
     void notice() {
         boolean hasChanged = room.hasChanged();
         boolean mustLead = parts.replica().register().mustLead(self);
-        boolean isHanging = parts.storage().writingNanos() >= hangNanos;
+        boolean isHanging = (host == null ? parts.storage().writingNanos() : host.writingNanos()) >= hangNanos;
         boolean may = !isWitness && (mustLead || !(room.isShort() || (isHanging && isBehind())));
         handOver(!may || (isHanging && !mustLead));
         if (may != mayLead && !(leaving && parts.replica().isHandingOver())) {

@@ -6,17 +6,17 @@ import dev.multipaxos.core.Replica;
 import dev.multipaxos.runtime.calls.Forwarded;
 import dev.multipaxos.runtime.calls.PendingProposals;
 import dev.multipaxos.runtime.calls.ProposeCall;
+import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.wire.Command;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Who leads, as far as this node knows: commands of its own go there, and whatever waited for the one before is told when that
  * changes. Owned by the event loop.
  */
 final class Leadership implements PendingProposals.Target {
-    private static final Logger LOG = LoggerFactory.getLogger(Leadership.class);
+    private static final Logger LOG = NodeLog.of(Leadership.class);
 
     /** Longer than anything is waited for before it is sent again. */
     private static final long LONG_NANOS = Long.MAX_VALUE / 2;

@@ -1,13 +1,13 @@
 package dev.multipaxos.runtime;
 
 import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.wire.Levels;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** Sees to it that nobody is left behind by what the log says that all members can read. Owned by the event loop. */
 final class LevelWatch {
-    private static final Logger LOG = LoggerFactory.getLogger(LevelWatch.class);
+    private static final Logger LOG = NodeLog.of(LevelWatch.class);
 
     private final int self;
     private final LoopParts parts;

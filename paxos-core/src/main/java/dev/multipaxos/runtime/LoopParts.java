@@ -25,6 +25,7 @@ import dev.multipaxos.runtime.snapshot.Snapshots;
 import dev.multipaxos.runtime.snapshot.TransferJob;
 import java.util.Set;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /** What the event loop works with. */
 record LoopParts(
@@ -50,7 +51,8 @@ record LoopParts(
         AgreedLevels levels,
         Raising raising,
         NodeListener listener,
-        Meters meters) {
+        Meters meters,
+        Hosting.@Nullable Host host) {
 
     /** {@return the protocol} */
     Replica replica() {

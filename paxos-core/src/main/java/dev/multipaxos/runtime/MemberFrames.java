@@ -3,6 +3,7 @@ package dev.multipaxos.runtime;
 import dev.multipaxos.core.Input;
 import dev.multipaxos.core.Message;
 import dev.multipaxos.core.Replica;
+import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.runtime.loop.NodeSettings;
 import dev.multipaxos.runtime.peer.PeerGate;
 import dev.multipaxos.runtime.peer.Raising;
@@ -17,11 +18,10 @@ import java.util.HashSet;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** Reads what other members send, and hands it to whoever it concerns. Owned by the event loop. */
 final class MemberFrames implements PeerFrames {
-    private static final Logger LOG = LoggerFactory.getLogger(MemberFrames.class);
+    private static final Logger LOG = NodeLog.of(MemberFrames.class);
 
     private static final int COMPLAINTS_MAX = 1_000;
 

@@ -6,6 +6,7 @@ import dev.multipaxos.core.Configuration;
 import dev.multipaxos.core.Register;
 import dev.multipaxos.core.Replica;
 import dev.multipaxos.runtime.loop.LeaseClock;
+import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.runtime.loop.NodeSettings;
 import dev.multipaxos.runtime.peer.FoundingWait;
 import dev.multipaxos.runtime.peer.NodeIdentity;
@@ -13,11 +14,10 @@ import dev.multipaxos.wire.Contacts;
 import dev.multipaxos.wire.Levels;
 import java.util.Set;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** Sees to all that follows when the log says something new of the members. Owned by the event loop. */
 final class MembersWatch {
-    private static final Logger LOG = LoggerFactory.getLogger(MembersWatch.class);
+    private static final Logger LOG = NodeLog.of(MembersWatch.class);
 
     private final NodeSettings<?, ?> settings;
     private final NodeIdentity identity;

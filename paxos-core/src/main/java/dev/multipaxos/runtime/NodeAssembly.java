@@ -31,6 +31,7 @@ import dev.multipaxos.runtime.loop.Joining;
 import dev.multipaxos.runtime.loop.LeaseClock;
 import dev.multipaxos.runtime.loop.Mailbox;
 import dev.multipaxos.runtime.loop.Meters;
+import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.runtime.loop.NodeSettings;
 import dev.multipaxos.runtime.loop.NodeThread;
 import dev.multipaxos.runtime.loop.Room;
@@ -57,11 +58,10 @@ import java.util.SplittableRandom;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** The parts of a node, put together room by room, not started yet. */
 final class NodeAssembly {
-    private static final Logger LOG = LoggerFactory.getLogger(NodeAssembly.class);
+    private static final Logger LOG = NodeLog.of(NodeAssembly.class);
 
     /** The largest part of a snapshot: small enough to wait for, large enough to be read in one go. */
     private static final int PART_BYTES_MAX = 256 << 10;
@@ -69,7 +69,10 @@ final class NodeAssembly {
      * Half of what a thread has by default: a command whose nesting fits here fits wherever it is decoded once it is chosen, at a start
      * too, when nothing is compiled and each call takes more.
      */
-    private static final int CHECK_STACK_BYTES = 512 << 10;
+    static final int CHECK_STACK_BYTES = 512 << 10;
+
+    /** Of thousands of groups each can spare few bytes for telling which answer was the first to differ. */
+    private static final int HOSTED_MARKS = 8;
 
     private final NodeSettings<?, ?> settings;
     private final int node;
@@ -81,6 +84,7 @@ final class NodeAssembly {
     private final Meters meters;
     private final int batchBytes;
     private final LeaseClock lease;
+    private final @Nullable Hosting hosting;
 
     // the journal, and who may speak to this node
     private final JournalWriter journal;
@@ -131,6 +135,7 @@ final class NodeAssembly {
         this.settings = settings;
         this.node = settings.node();
         this.time = wiring.time();
+        this.hosting = wiring.hosting();
         this.identity = recovered.identity();
         this.execution = execution;
         this.mailbox = mailbox;
@@ -152,7 +157,7 @@ final class NodeAssembly {
                 onLoop(settings),
                 new Host(),
                 new DiskPace(time, settings.timing().election().toNanos() / 2),
-                meters);
+                hosting == null ? meters : hosting.host().forces());
         handshake = new Handshake(identity, members);
         addresses = addresses(recovered, members);
         recovered.standing().pinned().forEach(handshake::pinned);
@@ -282,21 +287,30 @@ final class NodeAssembly {
                 execution.levels(),
                 raising(),
                 settings.listener(),
-                meters);
+                meters,
+                hosting == null ? null : hosting.host());
     }
 
     private Copies copies(Wiring wiring) {
         long millis = wiring.intervalMillis();
         boolean compares = millis > 0 && !execution.isWitness();
         if (compares) {
-            execution.sumUpBy(new Intervals(settings.stateMachine(), millis, time, mailbox::add));
+            Intervals intervals = new Intervals(settings.stateMachine(), millis, time, mailbox::add);
+            if (hosting != null) {
+                intervals.keepMarks(HOSTED_MARKS);
+            }
+            execution.sumUpBy(intervals);
         }
         return new Copies(
                 node,
-                compares ? Program.of(settings.stateMachine().getClass(), settings.version()) : new Program(0, false),
+                compares ? program() : new Program(0, false),
                 millis * 1_000_000 / 2,
                 new CopiesHost(
                         driver.replica(), addresses, handshake, gate::connected, outbox, storage, settings.listener()));
+    }
+
+    private Program program() {
+        return hosting == null ? Program.of(settings.stateMachine().getClass(), settings.version()) : hosting.program();
     }
 
     private FoundingWait founding(Recovered recovered) {
@@ -309,15 +323,16 @@ final class NodeAssembly {
     }
 
     private Batcher batcher() {
-        return new Batcher(
-                batchBytes,
-                room,
-                new StampClock(
-                        time::currentTimeMillis,
-                        () -> time.nanoTime() / 1_000_000,
-                        execution::logTimeMillis,
-                        execution::timerMillis,
-                        apply::askSessions));
+        StampClock clock = new StampClock(
+                time::currentTimeMillis,
+                hosting == null ? () -> time.nanoTime() / 1_000_000 : hosting.host()::runningMillis,
+                execution::logTimeMillis,
+                execution::timerMillis,
+                apply::askSessions);
+        if (hosting != null) {
+            clock.readRarely();
+        }
+        return new Batcher(batchBytes, room, clock);
     }
 
     private ClientService clients(Batcher batcher) {

@@ -30,7 +30,6 @@ import dev.multipaxos.runtime.loop.Ending;
 import dev.multipaxos.runtime.loop.Mailbox;
 import dev.multipaxos.runtime.loop.Meters;
 import dev.multipaxos.runtime.loop.NodeSettings;
-import dev.multipaxos.runtime.loop.NodeThread;
 import dev.multipaxos.runtime.loop.Room;
 import dev.multipaxos.runtime.loop.TimeSource;
 import dev.multipaxos.runtime.peer.NodeIdentity;
@@ -50,7 +49,6 @@ import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -68,9 +66,6 @@ import org.slf4j.LoggerFactory;
  */
 public final class NodeRuntime<C, R> {
     private static final Logger LOG = LoggerFactory.getLogger(NodeRuntime.class);
-
-    /** So often it is looked at whether a thread has come back from the application after all. */
-    private static final long LOOK_NANOS = 100_000_000;
 
     /** So long a leader that is closed waits at most until another one leads. */
     private static final long HAND_OVER_NANOS = 1_000_000_000;
@@ -98,16 +93,20 @@ public final class NodeRuntime<C, R> {
             SlotExecution slots,
             Mailbox<Inbox> mailbox) {
         this.time = wiring.time();
-        this.meters = new Meters(settings.node(), time);
+        Hosting hosting = wiring.hosting();
+        this.meters = hosting == null ? new Meters(settings.node(), time) : hosting.meters();
         this.herald = new Herald(settings.node(), settings.listener(), meters);
         this.settings = told(settings, herald);
-        this.room = new Room(settings.limits().pendingCalls(), settings.limits().pendingBytes());
+        this.room = hosting == null
+                ? new Room(settings.limits().pendingCalls(), settings.limits().pendingBytes())
+                : hosting.room();
         this.health = new HealthLog(settings.node(), () -> status().health(), time.nanoTime());
         this.assembly =
                 new NodeAssembly(this.settings, wiring, recovered, execution, slots, mailbox, room, meters, new Host());
         this.threads = new NodeThreads(
                 settings.node(), settings.stateMachine().getClass().getClassLoader());
-        this.callbacks = new Callbacks(assembly.apply(), assembly.snapshotJob());
+        this.callbacks =
+                hosting == null ? new Callbacks(assembly.apply(), assembly.snapshotJob()) : hosting.callbacks();
     }
 
     private static <C, R> NodeSettings<C, R> told(NodeSettings<C, R> all, NodeListener listener) {
@@ -478,7 +477,7 @@ public final class NodeRuntime<C, R> {
         ending.compareAndSet(null, new Ending(settings.node(), null));
         assembly.loop().finish();
         if (!threads.isJob() && !assembly.loop().isOnThread()) {
-            release(threads.awaitEnd());
+            threads.release(threads.awaitEnd(), this::release);
         } else if (!closing.getAndSet(true)) {
             threads.forCallbacks("close").newThread(this::close).start();
         }
@@ -508,28 +507,6 @@ public final class NodeRuntime<C, R> {
         }
     }
 
-    /** Gives the storage back as soon as nobody can touch it any more. */
-    private void release(List<Thread> left) {
-        List<Thread> touching = left.stream()
-                .filter(thread -> thread instanceof NodeThread job && job.mayTouchStorage())
-                .toList();
-        if (touching.isEmpty()) {
-            release();
-            return;
-        }
-        LOG.info("node {} keeps its storage locked until {} have ended", settings.node(), touching);
-        Thread later = new Thread(
-                () -> {
-                    while (touching.stream().anyMatch(Thread::isAlive)) {
-                        LockSupport.parkNanos(LOOK_NANOS);
-                    }
-                    release();
-                },
-                "paxos-" + settings.node() + "-release");
-        later.setDaemon(true);
-        later.start();
-    }
-
     private synchronized void release() {
         if (!released) {
             released = true;
@@ -548,6 +525,15 @@ public final class NodeRuntime<C, R> {
         }
         assembly.transfers().ended();
         settings.storage().close();
+    }
+
+    /** Ends every call of a node whose threads and ports are its host's. On the thread that takes its turns. */
+    void stop(@Nullable Throwable cause) {
+        Ending why = new Ending(settings.node(), cause);
+        if (ending.compareAndSet(null, why)) {
+            assembly.loop().failAll(why);
+            assembly.finishJobs();
+        }
     }
 
     NodeAssembly assembly() {

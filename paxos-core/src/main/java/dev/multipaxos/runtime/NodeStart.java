@@ -80,7 +80,7 @@ public final class NodeStart {
     }
 
     /** Before anything is written: what the application brings may be missing, or have another version. */
-    private static void checkLibraries(NodeSettings<?, ?> settings) throws IOException {
+    static void checkLibraries(NodeSettings<?, ?> settings) throws IOException {
         try {
             Logger log = LoggerFactory.getLogger(NodeStart.class);
             Joining joining = settings.joining();
@@ -140,7 +140,7 @@ public final class NodeStart {
         }
     }
 
-    private static void listen(NodeRuntime<?, ?> node) throws IOException {
+    static void listen(NodeRuntime<?, ?> node) throws IOException {
         try {
             node.listen();
         } catch (IOException e) {

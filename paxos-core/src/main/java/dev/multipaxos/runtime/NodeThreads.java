@@ -18,7 +18,7 @@ import org.slf4j.LoggerFactory;
  * application only for a while, and a thread that has called {@link System#exit} not at all: it waits for who closes the node.
  * Thread-safe.
  */
-final class NodeThreads {
+public final class NodeThreads {
     private static final Logger LOG = LoggerFactory.getLogger(NodeThreads.class);
 
     /** So long altogether the end of a node is held up by the application's code. */
@@ -41,13 +41,13 @@ final class NodeThreads {
      * @param node the node's id
      * @param loader by which the application's code finds its classes; null for that of whoever starts the node
      */
-    NodeThreads(int node, @Nullable ClassLoader loader) {
+    public NodeThreads(int node, @Nullable ClassLoader loader) {
         this.node = node;
         this.loader = loader;
     }
 
     /** Lets the threads run that a node has from its start to its end. Once. */
-    void run(List<Thread> threads) {
+    public void run(List<Thread> threads) {
         threads.forEach(this::prepare);
         jobs = threads;
         List<Thread> started = new ArrayList<>();
@@ -63,7 +63,7 @@ final class NodeThreads {
     }
 
     /** {@return what makes threads for callbacks of the application} */
-    ThreadFactory forCallbacks(String name) {
+    public ThreadFactory forCallbacks(String name) {
         return work -> {
             Thread thread = new Thread(work, "paxos-" + node + "-" + name);
             prepare(thread);
@@ -81,7 +81,7 @@ final class NodeThreads {
     }
 
     /** {@return whether the calling thread has something to do for the node's end} */
-    boolean isJob() {
+    public boolean isJob() {
         return jobs.contains(Thread.currentThread());
     }
 
@@ -90,7 +90,7 @@ final class NodeThreads {
      *
      * @return those that have not, as they are in the application's code
      */
-    List<Thread> awaitEnd() {
+    public List<Thread> awaitEnd() {
         Thread self = Thread.currentThread();
         closing.add(self);
         List<Thread> left = new ArrayList<>();
@@ -183,5 +183,27 @@ final class NodeThreads {
         } catch (IllegalStateException e) { // says the JDK then
             return true;
         }
+    }
+
+    /** Gives the storage back as soon as nobody can touch it any more. */
+    public void release(List<Thread> left, Runnable storage) {
+        List<Thread> touching = left.stream()
+                .filter(thread -> thread instanceof NodeThread job && job.mayTouchStorage())
+                .toList();
+        if (touching.isEmpty()) {
+            storage.run();
+            return;
+        }
+        LOG.info("node {} keeps its storage locked until {} have ended", node, touching);
+        Thread later = new Thread(
+                () -> {
+                    while (touching.stream().anyMatch(Thread::isAlive)) {
+                        LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(LOOK_MILLIS));
+                    }
+                    storage.run();
+                },
+                "paxos-" + node + "-release");
+        later.setDaemon(true);
+        later.start();
     }
 }

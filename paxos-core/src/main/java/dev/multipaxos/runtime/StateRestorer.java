@@ -3,6 +3,7 @@ package dev.multipaxos.runtime;
 import dev.multipaxos.DurableStateMachine;
 import dev.multipaxos.runtime.execution.Execution;
 import dev.multipaxos.runtime.execution.SnapshotRestorer;
+import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.runtime.loop.NodeSettings;
 import dev.multipaxos.runtime.snapshot.Snapshots;
 import dev.multipaxos.spi.SnapshotStore;
@@ -12,14 +13,13 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Sets the state machine to the newest snapshot that can be had, unless its own store is further. For one start, before
  * the replay.
  */
 final class StateRestorer {
-    private static final Logger LOG = LoggerFactory.getLogger(StateRestorer.class);
+    private static final Logger LOG = NodeLog.of(StateRestorer.class);
 
     private final NodeSettings<?, ?> settings;
     private final Execution<?, ?> execution;

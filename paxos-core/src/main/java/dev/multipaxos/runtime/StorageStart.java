@@ -14,6 +14,7 @@ import dev.multipaxos.runtime.execution.SlotExecution;
 import dev.multipaxos.runtime.execution.Stateless;
 import dev.multipaxos.runtime.journal.RecordAppender;
 import dev.multipaxos.runtime.journal.Standing;
+import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.runtime.loop.NodeSettings;
 import dev.multipaxos.runtime.loop.TimeSource;
 import dev.multipaxos.runtime.peer.Founding;
@@ -33,14 +34,13 @@ import java.util.List;
 import java.util.SplittableRandom;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * How a node comes to know what it knew: the state machine is set to a snapshot, what the journal says behind it is
  * executed, and the rest of the journal is remembered. For one start, on the thread that starts the node.
  */
 final class StorageStart {
-    private static final Logger LOG = LoggerFactory.getLogger(StorageStart.class);
+    private static final Logger LOG = NodeLog.of(StorageStart.class);
 
     private final NodeSettings<?, ?> settings;
     private final DurableStorage storage;

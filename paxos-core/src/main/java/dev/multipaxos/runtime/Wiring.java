@@ -7,6 +7,7 @@ import dev.multipaxos.runtime.loop.Driver;
 import dev.multipaxos.runtime.loop.TimeSource;
 import dev.multipaxos.runtime.session.SessionRules;
 import java.util.function.LongConsumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * How the parts of a node are connected: directly, in every process. The simulator puts itself between them, to see what passes,
@@ -96,5 +97,10 @@ public interface Wiring {
      */
     default SlotExecution execution(SlotExecution execution) {
         return execution;
+    }
+
+    /** {@return what the node shares with the other groups of its host; null if it is alone in its process} */
+    default @Nullable Hosting hosting() {
+        return null;
     }
 }

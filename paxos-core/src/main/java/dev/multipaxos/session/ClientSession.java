@@ -23,8 +23,29 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ClientSession<C extends NumberedCall> {
 
+    /**
+     * Where the calls from a number on are, by their numbers modulo the size. Calls never move to a larger ring, since another thread
+     * may just take them out: earlier ones stay where they are.
+     */
+    private record Ring<C>(
+            AtomicReferenceArray<@Nullable C> calls,
+            long from,
+            @Nullable Ring<C> before) {
+
+        Ring<C> of(long sequence) {
+            return sequence >= from || before == null ? this : before.of(sequence);
+        }
+
+        int index(long sequence) {
+            return (int) (sequence & (calls.length() - 1));
+        }
+    }
+
+    private static final int PLACES_AT_FIRST = 8;
+    private static final int GROWTH = 8;
+
     private final int window; // a power of two
-    private final AtomicReferenceArray<@Nullable C> open; // by number, modulo the window
+    private volatile Ring<C> open;
     private volatile long id; // 0: there is no session
     private volatile long nonce; // of the OPEN that is not answered yet; 0: none
     private long next = 1;
@@ -38,7 +59,11 @@ public final class ClientSession<C extends NumberedCall> {
      */
     public ClientSession(int window) {
         this.window = window;
-        this.open = new AtomicReferenceArray<>(window);
+        this.open = smallest();
+    }
+
+    private Ring<C> smallest() {
+        return new Ring<>(new AtomicReferenceArray<>(Math.min(window, PLACES_AT_FIRST)), 0, null);
     }
 
     // ---- opened, kept alive, lost
@@ -87,6 +112,7 @@ public final class ClientSession<C extends NumberedCall> {
         nonce = 0;
         next = 1;
         floor = 1;
+        open = smallest();
         id = opened;
         return true;
     }
@@ -94,6 +120,11 @@ public final class ClientSession<C extends NumberedCall> {
     /** {@return whether nothing was said for longer than that, in the session or to open it} */
     public boolean isSilent(long nowNanos, long forNanos) {
         return nowNanos - saidNanos > forNanos;
+    }
+
+    /** {@return when something was said last} */
+    public long saidNanos() {
+        return saidNanos;
     }
 
     /** Something is said in the session, which keeps it alive. */
@@ -125,7 +156,14 @@ public final class ClientSession<C extends NumberedCall> {
 
     /** Adds a call that has got the {@linkplain #next next number}. From now on it can be found. */
     public void add(C call) {
-        open.lazySet(index(next), call); // whoever hears of its command does so through a hand-over behind this
+        Ring<C> ring = open;
+        int places = ring.calls().length();
+        if (places < window && next - Math.max(floor, ring.from()) >= places) {
+            ring = new Ring<>(new AtomicReferenceArray<>(Math.min(window, GROWTH * places)), next, ring);
+            open = ring;
+        }
+        // Whoever hears of its command does so through a hand-over behind this.
+        ring.calls().lazySet(ring.index(next), call);
         next++;
     }
 
@@ -136,7 +174,7 @@ public final class ClientSession<C extends NumberedCall> {
 
     /** Notices which calls have ended. */
     public void raiseFloor() {
-        while (floor < next && open.get(index(floor)) == null) {
+        while (floor < next && at(floor) == null) {
             floor++;
         }
     }
@@ -150,25 +188,27 @@ public final class ClientSession<C extends NumberedCall> {
      * @return the open call with that number; null if there is none
      */
     public @Nullable C find(long sequence) {
-        C call = open.get(index(sequence));
+        C call = at(sequence);
         return call != null && call.sequence() == sequence ? call : null;
     }
 
     /** {@return whether the call was open, and now is no more: then the caller ends it. Any thread} */
     public boolean take(C call) {
-        return open.compareAndSet(index(call.sequence()), call, null);
+        Ring<C> ring = open.of(call.sequence());
+        return ring.calls().compareAndSet(ring.index(call.sequence()), call, null);
     }
 
     /** Takes a call out that is open, where no other thread takes any: without the price of {@link #take}. */
     public void remove(C call) {
-        open.lazySet(index(call.sequence()), null);
+        Ring<C> ring = open.of(call.sequence());
+        ring.calls().lazySet(ring.index(call.sequence()), null);
         raiseFloor();
     }
 
     /** Shows the open calls, in their order; they may be taken out meanwhile. */
     public void forEach(Consumer<? super C> each) {
         for (long sequence = floor; sequence < next; sequence++) {
-            C call = open.get(index(sequence));
+            C call = at(sequence);
             if (call != null) {
                 each.accept(call);
             }
@@ -177,10 +217,12 @@ public final class ClientSession<C extends NumberedCall> {
 
     /** Shows the open calls, in no order. Any thread. */
     public void forEachUnordered(Consumer<? super C> each) {
-        for (int index = 0; index < window; index++) {
-            C call = open.get(index);
-            if (call != null) {
-                each.accept(call);
+        for (Ring<C> ring = open; ring != null; ring = ring.before()) {
+            for (int index = 0; index < ring.calls().length(); index++) {
+                C call = ring.calls().get(index);
+                if (call != null) {
+                    each.accept(call);
+                }
             }
         }
     }
@@ -188,14 +230,23 @@ public final class ClientSession<C extends NumberedCall> {
     /** Takes all calls out. */
     public void takeAll(Consumer<? super C> each) {
         for (; floor < next; floor++) {
-            C call = open.getAndSet(index(floor), null);
+            Ring<C> ring = open.of(floor);
+            C call = ring.calls().getAndSet(ring.index(floor), null);
             if (call != null) {
                 each.accept(call);
             }
         }
     }
 
-    private int index(long sequence) {
-        return (int) (sequence & (window - 1));
+    /** Gives back the memory that many open calls have needed, if none is open. */
+    public void shrink() {
+        if (floor == next && open.before() != null) {
+            open = smallest();
+        }
+    }
+
+    private @Nullable C at(long sequence) {
+        Ring<C> ring = open.of(sequence);
+        return ring.calls().get(ring.index(sequence));
     }
 }

@@ -2,6 +2,7 @@ package dev.multipaxos.spi;
 
 import dev.multipaxos.bytes.Bytes;
 import java.io.IOException;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -251,6 +252,38 @@ public interface DurableStorage extends AutoCloseable {
      * @throws IllegalArgumentException if a number is negative, or {@code restatedFrom} not durable
      */
     void trim(int group, long upTo, long restatedFrom, long keepBytes) throws StorageException;
+
+    /**
+     * What is obsolete of one group among many.
+     *
+     * @param group the group, positive
+     * @param upTo as in {@link DurableStorage#trim}; {@link #GONE} if the group has left for good
+     * @param restatedFrom as in {@link DurableStorage#trim}
+     * @param copiedFrom a durable position behind which all was said again that is needed of the group, slots too; 0 if there is
+     *     none. It need not be remembered beyond this life
+     */
+    record GroupTrim(int group, long upTo, long restatedFrom, long copiedFrom) {
+
+        /** In place of a slot: {@link DurableStorage#trimmedUpTo} says so as long as any record of the group is left. */
+        public static final long GONE = Long.MAX_VALUE;
+    }
+
+    /** {@return whether {@link #trimGroups} is implemented, which a {@code PaxosHost} needs; unless overridden it is not} */
+    default boolean trimsGroups() {
+        return false;
+    }
+
+    /**
+     * Does what {@link #trim} does for many groups, at the price of one.
+     *
+     * @param trims what is obsolete of each
+     * @param keepBytes how much of the journal stays at least, in place of what any group has said before
+     * @throws StorageException if that failed; it is final
+     * @throws IllegalArgumentException if a number is negative, or a position not durable
+     */
+    default void trimGroups(List<GroupTrim> trims, long keepBytes) throws StorageException {
+        throw new UnsupportedOperationException(this + " does not implement DurableStorage.trimGroups");
+    }
 
     /**
      * {@return the highest {@code upTo} of the group that {@link #trim} was called with, 0 if none: the log alone does not say any

@@ -212,4 +212,13 @@ public interface SnapshotStore {
                     null);
         }
     }
+
+    /**
+     * Deletes all snapshots of a group that has left a {@code PaxosHost}. What is being read goes when its last reader closes it. A
+     * crash may leave some. Unless overridden they all stay.
+     *
+     * @param group the group, of which no more are written
+     * @throws StorageException if the store is closed
+     */
+    default void remove(int group) throws StorageException {}
 }

@@ -31,6 +31,9 @@ public record FoundingRecord(
     /** The quorum system that counts zones. */
     public static final String ZONES = "zones";
 
+    /** The group of a catalog of hosts, the letters {@code Host}. The groups that it knows have lower numbers. */
+    public static final int CATALOG = 0x486f7374;
+
     /** Freezes the list. */
     public FoundingRecord {
         members = List.copyOf(members);

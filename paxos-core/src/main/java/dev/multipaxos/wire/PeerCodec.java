@@ -150,6 +150,35 @@ public final class PeerCodec {
         }
     }
 
+    /**
+     * Finds out whom a frame is for, and checks nothing else. Of the envelope only group, sender and receiver are read.
+     *
+     * @param frame anything at all may be in it
+     * @return that much of its envelope
+     * @throws WireException if that cannot be read
+     */
+    public static Envelope address(Bytes frame) throws WireException {
+        int group = 0;
+        int from = 0;
+        int to = 0;
+        try {
+            CodedInputStream in = CodedInputStream.newInstance(frame.array(), frame.offset(), frame.length());
+            Head.enterMessage(in);
+            while ((group == 0 || from == 0 || to == 0) && !in.isAtEnd()) {
+                int tag = in.readTag();
+                switch (tag) {
+                    case GROUP -> group = in.readInt32();
+                    case FROM -> from = in.readInt32();
+                    case TO -> to = in.readInt32();
+                    default -> Head.skip(in, tag);
+                }
+            }
+        } catch (IOException e) {
+            throw Head.invalid("frame between members", e);
+        }
+        return new Envelope(0, group, from, to, 0, 0, 0);
+    }
+
     private static Bytes concatenated(List<Value> values) {
         return Head.concatenated(values.stream().map(Values::body).toList());
     }

@@ -45,6 +45,12 @@ public final class RecordCodec {
     /** The number of {@link dev.multipaxos.wire.Contacts}, which is no record of the protocol. */
     public static final int CONTACTS = RecordKind.RECORD_KIND_CONTACTS_VALUE;
 
+    /** The number of a {@link StateRecord}, which only hosts write. */
+    public static final int STATE = RecordKind.RECORD_KIND_STATE_VALUE;
+
+    /** The number of a {@link Requirement} that says why a group must not run here again, which only hosts write. */
+    public static final int REFUSAL = RecordKind.RECORD_KIND_REFUSAL_VALUE;
+
     private RecordCodec() {}
 
     /**

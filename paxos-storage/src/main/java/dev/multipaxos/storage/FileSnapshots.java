@@ -44,6 +44,7 @@ final class FileSnapshots implements SnapshotStore {
         private long unreadChunk; // the number of the chunk that could not be; negative if it was what is around them
         private boolean proven; // it was written in this life, or all of it was read
         private int readers;
+        private boolean unwanted; // its group has left
 
         Stored(SnapshotName name) {
             this.name = name;
@@ -461,10 +462,17 @@ final class FileSnapshots implements SnapshotStore {
         for (Stored stored : newestFirst(group, Kind.values())) {
             boolean ours = stored.problem == null || stored.problem.code() == Code.DAMAGED;
             boolean replaced = newest != null && stored != newest && stored.name.slot() <= newest.name.slot() && ours;
-            if (replaced && stored.readers == 0 && takeOut(stored.name)) {
+            if ((replaced || stored.unwanted) && stored.readers == 0 && takeOut(stored.name)) {
                 all.remove(stored);
             }
         }
+    }
+
+    @Override
+    public synchronized void remove(int group) throws StorageException {
+        checkOpen();
+        newestFirst(group, Kind.values()).forEach(stored -> stored.unwanted = true);
+        removeOld(group);
     }
 
     /** It counts as unfinished from now on. {@return whether it is out of the way} */

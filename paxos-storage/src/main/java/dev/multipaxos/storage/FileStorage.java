@@ -415,16 +415,25 @@ public final class FileStorage implements DurableStorage {
 
     @Override
     public void trim(int group, long upTo, long restatedFrom, long keepBytes) throws StorageException {
+        trim(List.of(new GroupTrim(group, upTo, restatedFrom, 0)), group, keepBytes);
+    }
+
+    @Override
+    public boolean trimsGroups() {
+        return true;
+    }
+
+    @Override
+    public void trimGroups(List<GroupTrim> trims, long keepBytes) throws StorageException {
+        trim(trims, Trimmer.ALL_GROUPS, keepBytes);
+    }
+
+    private void trim(List<GroupTrim> trims, int keeper, long keepBytes) throws StorageException {
         Journal open = working();
         sync(); // what was said again must not be lost when what it repeats is gone
-        if (group <= 0 || upTo < 0 || restatedFrom < 0 || restatedFrom > open.durable() || keepBytes < 0) {
-            throw new IllegalArgumentException(
-                    "group " + group + " must be positive, slot " + upTo + " and " + keepBytes
-                            + " bytes to keep not negative, position " + restatedFrom + " from 0 to " + open.durable()
-                            + ", the durable end");
-        }
+        trims.forEach(trim -> Trimmer.check(trim, keepBytes, open.durable()));
         try {
-            Objects.requireNonNull(trimmer).trim(group, upTo, restatedFrom, keepBytes, open.durable());
+            Objects.requireNonNull(trimmer).trim(trims, keeper, keepBytes, open.durable());
         } catch (IOException | RuntimeException | Error e) {
             throw failed(e, open);
         }

@@ -10,10 +10,10 @@ final class GroupIndex {
 
     // by block that holds slots of the group, in order
     int count;
-    int[] block = new int[16];
-    int[] bytes = new int[16];
-    long[] slotFrom = new long[16];
-    long[] slotTo = new long[16];
+    int[] block = new int[4];
+    int[] bytes = new int[4];
+    long[] slotFrom = new long[4];
+    long[] slotTo = new long[4];
 
     // by segment that holds records of the group, in order
     private int segments;
@@ -21,6 +21,12 @@ final class GroupIndex {
     private long[] highestSlot = new long[4]; // 0 if it holds none
     private long[] slotlessEnd =
             new long[4]; // where the last record ends that touches no slot, a journal position, or 0
+
+    private int firstUncopied; // what the segments before this one hold stands in later ones, too
+
+    void copiedBefore(int inSegment) {
+        firstUncopied = Math.max(firstUncopied, inSegment);
+    }
 
     /** Notes a record that touches slots. */
     void add(int inBlock, int length, long from, long to) {
@@ -70,7 +76,7 @@ final class GroupIndex {
 
     /** {@return the number of the first segment that holds something not obsolete, or {@code none}} */
     int firstNeeded(TrimPoint point, int none) {
-        for (int i = 0; i < segments; i++) {
+        for (int i = lowerBound(segment, segments, firstUncopied); i < segments; i++) {
             if (highestSlot[i] > point.upTo() || slotlessEnd[i] > point.restatedFrom()) {
                 return segment[i];
             }

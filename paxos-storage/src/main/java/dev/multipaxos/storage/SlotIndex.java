@@ -175,6 +175,20 @@ final class SlotIndex {
         return segments.get(number);
     }
 
+    /** All that a group needs was appended again behind a journal position: it needs no segment that ends before. */
+    synchronized void copied(int group, long position) {
+        GroupIndex entries = groups.get(group);
+        for (int i = 1; entries != null && position > 0 && i < segments.size(); i++) {
+            if (segment(i).header.logicalStart() <= position) {
+                entries.copiedBefore(segmentsGone + i);
+            }
+        }
+    }
+
+    synchronized boolean holds(int group) {
+        return groups.containsKey(group);
+    }
+
     synchronized boolean holds(Segment wanted) {
         return segments.contains(wanted);
     }

@@ -1,5 +1,6 @@
 package dev.multipaxos.storage;
 
+import dev.multipaxos.spi.DurableStorage.GroupTrim;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.List;
@@ -19,6 +20,9 @@ import org.slf4j.LoggerFactory;
 final class Trimmer {
     private static final Logger LOG = LoggerFactory.getLogger(Trimmer.class);
 
+    /** In place of a group that says how much is to be kept. */
+    static final int ALL_GROUPS = 0;
+
     private final StorageDirectory directory;
     private final SlotIndex index;
     private final Remover remover;
@@ -32,12 +36,32 @@ final class Trimmer {
         this.spares = spares;
     }
 
+    static void check(GroupTrim trim, long keep, long durable) {
+        for (long position : new long[] {trim.restatedFrom(), trim.copiedFrom()}) {
+            if (trim.group() <= 0 || trim.upTo() < 0 || position < 0 || position > durable || keep < 0) {
+                throw new IllegalArgumentException("group " + trim.group() + " must be positive, slot " + trim.upTo()
+                        + " and " + keep + " bytes to keep not negative, position " + position + " from 0 to " + durable
+                        + ", the durable end");
+            }
+        }
+    }
+
     /** Trims; everything that was appended is durable. */
-    void trim(int group, long upTo, long restatedFrom, long keep, long durable) throws IOException {
+    void trim(List<GroupTrim> trims, int keeper, long keep, long durable) throws IOException {
         Manifest now = directory.manifest();
         Map<Integer, TrimPoint> points = new TreeMap<>(now.trims());
-        points.put(group, now.trim(group).and(upTo, restatedFrom));
-        keepBytes.put(group, keep);
+        if (keeper == ALL_GROUPS) {
+            keepBytes.clear();
+            points.entrySet()
+                    .removeIf(point -> point.getValue().upTo() == GroupTrim.GONE && !index.holds(point.getKey()));
+        }
+        for (GroupTrim trim : trims) {
+            points.put(
+                    trim.group(),
+                    points.getOrDefault(trim.group(), TrimPoint.NONE).and(trim.upTo(), trim.restatedFrom()));
+            index.copied(trim.group(), trim.copiedFrom());
+        }
+        keepBytes.put(keeper, keep);
         long kept = 0;
         for (long bytes : keepBytes.values()) {
             kept = Math.max(kept, bytes);

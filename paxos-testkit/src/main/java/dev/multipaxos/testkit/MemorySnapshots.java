@@ -221,6 +221,12 @@ final class MemorySnapshots implements SnapshotStore {
         return null;
     }
 
+    @Override
+    public synchronized void remove(int group) throws StorageException {
+        checkOpen(life);
+        all.removeIf(stored -> stored.id.group() == group);
+    }
+
     private @Nullable StorageException unread(int group) {
         return all.stream()
                 .filter(stored -> stored.id.group() == group && stored.kind == Kind.COUNTS)

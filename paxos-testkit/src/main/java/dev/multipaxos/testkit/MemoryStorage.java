@@ -10,6 +10,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -38,9 +39,18 @@ public final class MemoryStorage implements DurableStorage {
     private record Kept(Entry entry, long end) {}
 
     /** What a group was trimmed to; see {@link #trim}. */
-    private record Trim(long upTo, long restatedFrom, long keepBytes) {
+    private record Trim(long upTo, long restatedFrom, long copiedFrom) {
         static final Trim NONE = new Trim(0, 0, 0);
+
+        Trim and(GroupTrim more) {
+            return new Trim(
+                    Math.max(upTo, more.upTo()),
+                    Math.max(restatedFrom, more.restatedFrom()),
+                    Math.max(copiedFrom, more.copiedFrom()));
+        }
     }
+
+    private static final int ALL_GROUPS = 0;
 
     private final Object lock = new Object();
     private final List<Kept> durable = new ArrayList<>();
@@ -48,6 +58,7 @@ public final class MemoryStorage implements DurableStorage {
     private final MemorySnapshots snapshots = new MemorySnapshots();
     private final NavigableMap<Long, List<Kept>> bySlot = new TreeMap<>();
     private final Map<Integer, Trim> trims = new HashMap<>();
+    private final Map<Integer, Long> keeps = new HashMap<>(); // bytes, by who wants them kept
     private @Nullable Bytes foundingRecord;
     private Bytes required = Bytes.EMPTY;
     private int owner;
@@ -80,6 +91,7 @@ public final class MemoryStorage implements DurableStorage {
             copy.space = space;
             copy.position = position;
             copy.trims.putAll(trims);
+            copy.keeps.putAll(keeps);
             durable.forEach(copy::keep);
         }
         snapshots.copyTo(copy.snapshots);
@@ -374,21 +386,33 @@ public final class MemoryStorage implements DurableStorage {
 
     @Override
     public void trim(int group, long upTo, long restatedFrom, long keepBytes) throws StorageException {
+        trim(List.of(new GroupTrim(group, upTo, restatedFrom, 0)), group, keepBytes);
+    }
+
+    @Override
+    public boolean trimsGroups() {
+        return true;
+    }
+
+    @Override
+    public void trimGroups(List<GroupTrim> wanted, long keepBytes) throws StorageException {
+        trim(wanted, ALL_GROUPS, keepBytes);
+    }
+
+    private void trim(List<GroupTrim> wanted, int keeper, long keepBytes) throws StorageException {
         synchronized (lock) {
             check();
             if (!appended.isEmpty()) {
                 sync(); // what was said again must not be lost when what it repeats is gone
             }
-            if (group <= 0 || upTo < 0 || restatedFrom < 0 || restatedFrom > position || keepBytes < 0) {
-                throw new IllegalArgumentException("group " + group + " must be positive, slot " + upTo + " and "
-                        + keepBytes + " bytes to keep not negative, position " + restatedFrom + " from 0 to "
-                        + position + ", the durable end");
+            wanted.forEach(trim -> check(trim, keepBytes));
+            wanted.forEach(trim -> trims.put(
+                    trim.group(), trims.getOrDefault(trim.group(), Trim.NONE).and(trim)));
+            if (keeper == ALL_GROUPS) {
+                keeps.clear();
             }
-            Trim before = trims.getOrDefault(group, Trim.NONE);
-            trims.put(
-                    group,
-                    new Trim(Math.max(before.upTo(), upTo), Math.max(before.restatedFrom(), restatedFrom), keepBytes));
-            long kept = trims.values().stream().mapToLong(Trim::keepBytes).max().orElse(0);
+            keeps.put(keeper, keepBytes);
+            long kept = Collections.max(keeps.values());
             List<Kept> left = durable.stream()
                     .filter(record -> record.end() > position - kept || !isObsolete(record))
                     .toList();
@@ -398,11 +422,22 @@ public final class MemoryStorage implements DurableStorage {
         }
     }
 
+    private void check(GroupTrim trim, long keepBytes) {
+        for (long from : new long[] {trim.restatedFrom(), trim.copiedFrom()}) {
+            if (trim.group() <= 0 || trim.upTo() < 0 || from < 0 || from > position || keepBytes < 0) {
+                throw new IllegalArgumentException("group " + trim.group() + " must be positive, slot " + trim.upTo()
+                        + " and " + keepBytes + " bytes to keep not negative, position " + from + " from 0 to "
+                        + position + ", the durable end");
+            }
+        }
+    }
+
     private boolean isObsolete(Kept kept) {
         Trim trim = trims.getOrDefault(kept.entry().group(), Trim.NONE);
-        return kept.entry().slotTo() == 0
-                ? kept.end() <= trim.restatedFrom()
-                : kept.entry().slotTo() <= trim.upTo();
+        return kept.end() <= trim.copiedFrom()
+                || (kept.entry().slotTo() == 0
+                        ? kept.end() <= trim.restatedFrom()
+                        : kept.entry().slotTo() <= trim.upTo());
     }
 
     @Override

@@ -44,7 +44,10 @@ class ArchitectureTest {
 
     /** The rooms of the runtime: each knows only those before it. What is outside of them knows them all, and none knows that. */
     private static final List<String> ROOMS =
-            List.of("host", "session", "loop", "execution", "copies", "journal", "peer", "calls", "snapshot");
+            List.of("session", "loop", "execution", "copies", "journal", "peer", "calls", "snapshot");
+
+    /** Runs many nodes in one process: it knows the whole runtime, and nothing in that knows it. */
+    private static final String HOST = "dev.multipaxos.runtime.host..";
 
     private static final String STORAGE = "dev.multipaxos.storage..";
     private static final String NETTY = "dev.multipaxos.transport.netty..";
@@ -123,7 +126,8 @@ class ArchitectureTest {
     void a_room_of_the_runtime_knows_only_the_rooms_before_it() {
         for (int room = 0; room < ROOMS.size(); room++) {
             String[] unknown = Stream.concat(
-                            Stream.of(RUNTIME), ROOMS.stream().skip(room + 1L).map(ArchitectureTest::room))
+                            Stream.of(RUNTIME, HOST),
+                            ROOMS.stream().skip(room + 1L).map(ArchitectureTest::room))
                     .toArray(String[]::new);
             noClasses()
                     .that()
@@ -142,7 +146,7 @@ class ArchitectureTest {
                 .resideInAPackage(RUNTIME + "..")
                 .should()
                 .resideInAnyPackage(
-                        Stream.concat(Stream.of(RUNTIME), ROOMS.stream().map(ArchitectureTest::room))
+                        Stream.concat(Stream.of(RUNTIME, HOST), ROOMS.stream().map(ArchitectureTest::room))
                                 .toArray(String[]::new))
                 .check(library);
     }

@@ -1,187 +1,220 @@
 package dev.multipaxos.testkit;
 
+import static dev.multipaxos.testkit.Cluster.await;
+import static dev.multipaxos.testkit.Hosts.COUNTER;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.multipaxos.Codec;
 import dev.multipaxos.Consistency;
+import dev.multipaxos.GroupType;
+import dev.multipaxos.HostListener;
 import dev.multipaxos.Membership;
 import dev.multipaxos.PaxosException;
+import dev.multipaxos.PaxosGroup;
 import dev.multipaxos.PaxosHost;
 import dev.multipaxos.PaxosNode;
-import dev.multipaxos.Retention;
-import dev.multipaxos.Snapshot;
-import dev.multipaxos.StateMachine;
-import dev.multipaxos.spi.DurableStorage;
+import dev.multipaxos.Timing;
 import dev.multipaxos.storage.FileStorage;
-import java.io.DataInputStream;
-import java.io.DataOutputStream;
-import java.io.IOException;
-import java.io.InputStream;
+import dev.multipaxos.testkit.Cluster.Counter;
+import dev.multipaxos.transport.netty.NettyTransport;
 import java.nio.file.Path;
-import java.util.ArrayList;
+import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Several groups on one storage: they do not mix, and one alone may stop. */
-@Timeout(120)
+/** Hosts as applications use them, with threads, files and sockets. */
 class PaxosHostTest {
-    private static final int GROUPS = 5;
-    private static final Membership MEMBERS = Membership.of("1=local:1", "2=local:2", "3=local:3");
 
-    /** Adds up; a negative number is more than it can bear. */
-    private static final class Sum implements StateMachine<Long, Long> {
-        private long sum;
+    private final Hosts hosts;
 
-        @Override
-        public Long apply(Context at, Long delta) {
-            if (delta < 0) {
-                throw new IllegalArgumentException("no negative numbers here");
-            }
-            sum += delta;
-            return sum;
-        }
-
-        @Override
-        public Snapshot snapshot() {
-            long captured = sum;
-            return out -> new DataOutputStream(out).writeLong(captured);
-        }
-
-        @Override
-        public void restore(InputStream in) throws IOException {
-            sum = new DataInputStream(in).readLong();
-        }
-    }
-
-    @TempDir
-    private Path directory;
-
-    private final List<LocalNetwork> networks = new ArrayList<>(); // of each group
-    private final List<PaxosHost> hosts = new ArrayList<>();
-    private final List<List<PaxosNode<Long, Long>>> nodes = new ArrayList<>(); // of each host, by group
-
-    private DurableStorage storage(int host) {
-        return FileStorage.at(directory.resolve("host-" + host)).withSegmentBytes(FileStorage.SEGMENT_BYTES_MIN);
-    }
-
-    private void start(int host, int groups) {
-        PaxosHost.Builder builder = PaxosHost.on(storage(host));
-        List<PaxosNode.Builder<Long, Long>> described = new ArrayList<>();
-        for (int group = 1; group <= groups; group++) {
-            if (networks.size() < group) {
-                networks.add(new LocalNetwork(group));
-            }
-            PaxosNode.Builder<Long, Long> node = PaxosNode.builder(new Sum(), Codec.int64(), Codec.int64())
-                    .member(host, MEMBERS)
-                    .group(group)
-                    .retention(Retention.defaults()
-                            .withSnapshotEveryBytes(64 << 10)
-                            .withKeepBytes(0))
-                    .transport(networks.get(group - 1).transport(host));
-            described.add(node);
-            builder.add(node);
-        }
-        PaxosHost started = builder.start();
-        hosts.add(started);
-        nodes.add(described.stream().map(started::node).toList());
+    PaxosHostTest(@TempDir Path directory) {
+        hosts = new Hosts(directory);
     }
 
     @AfterEach
     void close() {
-        hosts.forEach(PaxosHost::close);
+        hosts.close();
     }
 
-    private void startAll(int groups) {
-        hosts.clear();
-        nodes.clear();
-        for (int host = 1; host <= 3; host++) {
-            start(host, groups);
-        }
-    }
-
-    private long sum(int host, int group) {
-        return nodes.get(host - 1)
-                .get(group - 1)
-                .reader(Sum.class)
-                .read(Consistency.LINEARIZABLE, machine -> machine.sum)
-                .join();
+    private void assertSums(int host, int groups) {
+        assertThat(Hosts.all(
+                        groups,
+                        i -> hosts.counter(host, "g" + i).read(Consistency.LINEARIZABLE, counter -> counter.sum - i)))
+                .containsOnly(0L);
     }
 
     @Test
-    void each_group_keeps_its_own_state_over_restarts_and_trims() {
-        long[] expected = new long[GROUPS + 2];
-        for (int life = 1; life <= 3; life++) {
-            int groups = life == 1 ? GROUPS : GROUPS + 1; // another one may come later
-            startAll(groups);
-            List<CompletableFuture<Long>> calls = new ArrayList<>();
-            for (int i = 0; i < 3_000; i++) {
-                int group = 1 + i % groups;
-                expected[group] += i;
-                calls.add(nodes.get(i % 3).get(group - 1).propose((long) i));
-            }
-            calls.forEach(CompletableFuture::join);
-            for (int group = 1; group <= groups; group++) {
-                assertThat(sum(1 + group % 3, group))
-                        .as("life %d, group %d", life, group)
-                        .isEqualTo(expected[group]);
-            }
-            if (life < 3) {
-                hosts.forEach(PaxosHost::close);
-            }
-        }
+    void groups_have_states_of_their_own_rest_and_are_there_after_a_restart_of_all() {
+        hosts.start(1, 2, 3);
+        hosts.createCounters(200);
+        assertSums(2, 200);
+        await(() -> IntStream.of(1, 2, 3).allMatch(id -> hosts.get(id).status().resting() == 200));
+
+        hosts.stop(1, 2, 3);
+        hosts.start(1, 2, 3);
+
+        assertSums(3, 200);
+        assertThat(hosts.get(3).names()).hasSize(200);
+    }
+
+    @Test
+    void a_dead_host_is_replaced_by_one_call() {
+        hosts.start(1, 2, 3);
+        hosts.createCounters(300);
+        hosts.stop(3);
+        hosts.start(4);
+
+        assertThat(hosts.get(1).retire(3).join()).isEqualTo(300);
+
+        await(() -> hosts.get(4).status().hosts().equals(List.of(1, 2, 4)));
+        hosts.stop(1);
+        assertSums(4, 300);
+    }
+
+    @Test
+    void a_new_host_gets_its_share_and_a_living_one_retires_itself() {
+        hosts.start(1, 2, 3);
+        hosts.createCounters(20);
+        hosts.start(4);
+        await(() -> hosts.get(1).status().inTouch().contains(4));
+
+        assertThat(hosts.get(1).spread().join()).isEqualTo(15);
+        await(() ->
+                IntStream.of(1, 2, 3, 4).allMatch(id -> hosts.get(id).status().groups() == 15));
+
+        assertThat(hosts.get(2).retire(2).join()).isEqualTo(15);
+        await(() -> !hosts.get(2).status().running());
+        assertSums(4, 20);
+    }
+
+    @Test
+    void a_group_moves_away_and_comes_back() {
+        hosts.start(1, 2, 3);
+        hosts.createCounters(8);
+        hosts.start(4);
+        PaxosGroup<Counter, Long, Long> group = hosts.counter(3, "g7");
+
+        group.move(3, 4).join();
+        assertThat(hosts.counter(4, "g7").propose(1L).join()).isEqualTo(8);
+        assertThatThrownBy(() -> group.propose(1L).join())
+                .cause()
+                .isInstanceOfSatisfying(
+                        PaxosException.NotHere.class,
+                        elsewhere -> assertThat(elsewhere.hosts()).containsExactly(1, 2, 4));
+
+        group.move(1, 3).join();
+        assertThat(group.propose(1L).join()).isEqualTo(9);
+    }
+
+    @Test
+    void a_group_that_was_removed_begins_empty_under_its_name_also_on_a_host_that_was_away() {
+        hosts.start(1, 2, 3);
+        hosts.createCounters(3);
+        assertSums(3, 3);
+        hosts.stop(3);
+
+        hosts.get(1).remove("g2").join();
+        assertThatThrownBy(() -> hosts.sum(1, "g2")).hasMessageContaining("there is no group \"g2\"");
+        hosts.get(2).create(COUNTER, "g2").join().propose(40L).join();
+        hosts.start(3);
+        hosts.get(3).create(COUNTER, "g2").join();
+
+        assertThat(hosts.sum(3, "g2")).isEqualTo(40);
     }
 
     @Test
     void a_state_machine_that_throws_stops_its_group_only() {
-        startAll(2);
-        assertThatThrownBy(() -> nodes.get(0).get(0).propose(-1L).join()).hasCauseInstanceOf(PaxosException.class);
-        assertThat(nodes.get(0).get(1).propose(7L).join()).isEqualTo(7);
-        assertThat(sum(2, 2)).isEqualTo(7);
+        Queue<String> stopped = new ConcurrentLinkedQueue<>();
+        hosts.settings = host -> host.listener(new HostListener() {
+            @Override
+            public void groupStopped(String group, Throwable cause) {
+                stopped.add(group);
+            }
+        });
+        hosts.start(1, 2, 3);
+        hosts.createCounters(3);
+
+        assertThatThrownBy(() -> hosts.counter(1, "g2").propose(-1L).join())
+                .hasCauseInstanceOf(PaxosException.NodeStopped.class)
+                .hasMessageContaining("the counter never falls");
+
+        await(() -> !stopped.isEmpty());
+        assertThat(stopped).containsOnly("g2");
+        assertThatThrownBy(() -> hosts.sum(1, "g2")).hasMessageContaining("group \"g2\" has stopped on host 1");
+        hosts.stop(1);
+        hosts.start(1);
+        assertSums(1, 2);
+        hosts.get(1).remove("g2").join();
+        await(() -> hosts.get(1).status().groups() == 2);
     }
 
     @Test
-    void what_does_not_fit_together_is_named() {
-        PaxosNode.Builder<Long, Long> one = PaxosNode.builder(new Sum(), Codec.int64(), Codec.int64())
-                .member(1, MEMBERS)
-                .storage(storage(1));
-        PaxosNode.Builder<Long, Long> other =
-                PaxosNode.builder(new Sum(), Codec.int64(), Codec.int64()).member(2, MEMBERS);
-        assertThatThrownBy(() -> PaxosHost.on(storage(1)).add(one).add(other).start())
-                .isInstanceOf(PaxosException.InvalidConfiguration.class)
-                .hasMessageContaining("group 1 was added twice")
-                .hasMessageContaining("the same id in all groups")
-                .hasMessageContaining("storage of its own");
-        assertThatThrownBy(() -> PaxosHost.on(storage(1)).start()).hasMessageContaining("at least one group");
+    void a_preferred_host_leads() {
+        hosts.start(1, 2, 3);
+        hosts.createCounters(6);
+        Hosts.all(6, i -> hosts.counter(1, "g" + i).prefer(2));
+        await(() -> hosts.get(2).status().leading() == 6);
+        assertThatThrownBy(() -> hosts.counter(1, "g0").prefer(7).join())
+                .hasMessageContaining("which is on hosts [1, 2, 3]");
     }
 
     @Test
-    void a_start_that_leaves_a_group_out_is_refused_and_so_is_the_storage_of_a_single_node() {
-        start(1, 2);
-        hosts.remove(0).close();
-        assertThatThrownBy(() -> start(1, 1))
+    void a_factory_that_returns_one_state_machine_twice_is_told_so() {
+        Counter shared = new Counter();
+        GroupType<Counter, Long, Long> type = GroupType.of("shared", name -> shared, Codec.int64(), Codec.int64());
+        hosts.settings =
+                host -> host.member(1, Membership.of("1=" + hosts.address(1))).types(type);
+        hosts.start(1);
+
+        assertThat(hosts.get(1).create(type, "one").join().propose(5L).join()).isEqualTo(5);
+        assertThatThrownBy(() ->
+                        hosts.get(1).create(type, "two").join().propose(5L).join())
+                .hasMessageContaining("it must make a new one each time");
+    }
+
+    @Test
+    void a_start_is_refused_without_the_type_of_a_group_and_on_the_directory_of_a_node() {
+        hosts.start(1, 2, 3);
+        hosts.createCounters(1);
+        hosts.get(1).create(COUNTER, "later").join();
+        hosts.stop(1, 2, 3);
+        GroupType<Counter, Long, Long> other =
+                GroupType.of("other", name -> new Counter(), Codec.int64(), Codec.int64());
+        assertThatThrownBy(() -> hosts.builder(1).types(other).start())
                 .isInstanceOf(PaxosException.StartFailed.class)
-                .hasMessageContaining("has groups [2], which this start does not name");
-        assertThatThrownBy(() -> PaxosNode.builder(new Sum(), Codec.int64(), Codec.int64())
-                        .member(1, MEMBERS)
-                        .storage(storage(1))
-                        .transport(new LocalNetwork(9).transport(1))
+                .hasMessageContaining("is of type \"counter\"");
+
+        assertThatThrownBy(() -> node(hosts.directory(1))).hasMessageContaining("belongs to a PaxosHost");
+        node(hosts.directory(5)).close();
+        assertThatThrownBy(() -> hosts.builder(1)
+                        .types(COUNTER)
+                        .storage(FileStorage.at(hosts.directory(5)))
                         .start())
-                .isInstanceOf(PaxosException.StartFailed.class)
-                .hasMessageContaining("PaxosHost");
-        PaxosNode.builder(new Sum(), Codec.int64(), Codec.int64())
-                .member(2, MEMBERS)
-                .storage(storage(2))
-                .transport(new LocalNetwork(9).transport(2))
-                .start()
-                .close();
-        assertThatThrownBy(() -> start(2, 1))
-                .isInstanceOf(PaxosException.StartFailed.class)
-                .hasMessageContaining("belongs to a node that was started without a PaxosHost");
-        start(1, 2);
+                .hasMessageContaining("belongs to a PaxosNode");
+    }
+
+    private PaxosNode<Long, Long> node(Path directory) {
+        return PaxosNode.builder(new Counter(), Codec.int64(), Codec.int64())
+                .member(1, hosts.founders())
+                .storage(FileStorage.at(directory).withSegmentBytes(Hosts.SEGMENT_BYTES))
+                .transport(NettyTransport.tcp())
+                .start();
+    }
+
+    @Test
+    void all_mistakes_of_a_configuration_are_named_at_once() {
+        assertThatThrownBy(() -> PaxosHost.builder()
+                        .timing(Timing.defaults().withLease(Duration.ofMillis(200)))
+                        .start())
+                .hasMessageContainingAll(
+                        "member(id, membership)", "storage(…)", "transport(…)", "types(…)", "Timing.lease");
+        assertThatThrownBy(() -> GroupType.of("alice ", name -> new Counter(), Codec.int64(), Codec.int64()))
+                .hasMessageContaining("U+0020 behind \"alice\"");
     }
 }

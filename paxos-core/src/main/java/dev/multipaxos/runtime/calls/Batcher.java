@@ -247,4 +247,14 @@ public final class Batcher {
             origin.dropped(chunk.bytes());
         }
     }
+
+    /** {@return whether no command waits} */
+    public boolean isEmpty() {
+        return waiting.isEmpty();
+    }
+
+    /** {@return as {@link StampClock#dueInMillis}} */
+    public long dueInMillis() {
+        return clock.dueInMillis();
+    }
 }

@@ -1,6 +1,7 @@
 package dev.multipaxos.runtime.calls;
 
 import dev.multipaxos.runtime.execution.Execution;
+import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.runtime.loop.Room;
 import dev.multipaxos.runtime.peer.Outbox;
 import dev.multipaxos.wire.Command;
@@ -12,14 +13,13 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Carries commands from members that follow to the one that leads: many in a frame, and never further. Who forwards learns
  * the outcome by executing the log. Owned by the event loop.
  */
 public final class Forwarder {
-    private static final Logger LOG = LoggerFactory.getLogger(Forwarder.class);
+    private static final Logger LOG = NodeLog.of(Forwarder.class);
 
     /** Why nobody else may say to what the levels are raised. */
     static final String ONLY_A_LEADER = "only a leader says what all members can read";

@@ -48,6 +48,7 @@ public final class PendingProposals {
     private int openings; // how often the present leader was asked for a session
     private long earliestDeadline = Long.MAX_VALUE; // no call's is earlier; relative to begun
     private final long begun;
+    private boolean lapses; // a session that is not used is given up, and not kept alive
 
     /**
      * Begins without a session.
@@ -71,6 +72,26 @@ public final class PendingProposals {
         this.begun = nowNanos;
     }
 
+    /** From now on a session that is not used is given up, and the next call opens another. */
+    public void letSessionLapse() {
+        lapses = true;
+    }
+
+    /** {@return whether no call is open, as of the last {@link #submit}} */
+    public boolean isIdle() {
+        return unnumbered.isEmpty() && session.floor() == session.next();
+    }
+
+    /** {@return in how many nanoseconds the session has to be kept alive; {@link Long#MAX_VALUE} if never} */
+    public long dueInNanos(long nowNanos) {
+        return lapses || !session.isOpen() ? Long.MAX_VALUE : session.saidNanos() + keepAliveNanos + 1 - nowNanos;
+    }
+
+    /** Gives back the memory that many open calls have needed. */
+    public void shrink() {
+        session.shrink();
+    }
+
     public void add(ProposeCall<?> call) {
         unnumbered.add(call);
         earliestDeadline = Math.min(earliestDeadline, call.deadlineNanos() - begun);
@@ -79,6 +100,9 @@ public final class PendingProposals {
     /** Numbers what waits and sends what is not under way. Once a turn. */
     public void submit(Target target, long nowNanos) {
         session.raiseFloor();
+        if (lapses && session.floor() == session.next() && session.isSilent(nowNanos, keepAliveNanos)) {
+            onLost(session.id());
+        }
         if (!session.isOpen()) {
             openSession(target, nowNanos);
         }

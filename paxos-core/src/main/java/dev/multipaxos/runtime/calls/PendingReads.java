@@ -308,4 +308,9 @@ public final class PendingReads {
         asked.clear();
         ready.clear();
     }
+
+    /** {@return whether no read is open, as of the last {@link #sweep}} */
+    public boolean isIdle() {
+        return waiting.isEmpty() && askers.isEmpty() && asked.isEmpty() && ready.isEmpty();
+    }
 }

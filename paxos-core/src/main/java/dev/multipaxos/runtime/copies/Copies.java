@@ -2,6 +2,7 @@ package dev.multipaxos.runtime.copies;
 
 import dev.multipaxos.PaxosException.StorageRefused;
 import dev.multipaxos.runtime.execution.Interval;
+import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.wire.Edge.CopyDigest;
 import java.util.ArrayList;
 import java.util.EnumSet;
@@ -15,7 +16,6 @@ import java.util.StringJoiner;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Compares what the members' state machines came to ({@code docs/decisions/0043-copies-that-differ.md}). Who has
@@ -23,7 +23,7 @@ import org.slf4j.LoggerFactory;
  * sees. Owned by the event loop.
  */
 public final class Copies {
-    private static final Logger LOG = LoggerFactory.getLogger(Copies.class);
+    private static final Logger LOG = NodeLog.of(Copies.class);
 
     /** So many intervals are kept for members that are slower, or have not been heard. */
     private static final int KEPT = 8;

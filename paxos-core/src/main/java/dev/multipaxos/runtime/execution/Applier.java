@@ -7,6 +7,7 @@ import dev.multipaxos.runtime.loop.Job;
 import dev.multipaxos.runtime.loop.Mail;
 import dev.multipaxos.runtime.loop.Mailbox;
 import dev.multipaxos.runtime.loop.Meters;
+import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.spi.SnapshotStore;
 import dev.multipaxos.spi.StorageException;
 import java.util.ArrayDeque;
@@ -18,7 +19,6 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Runs the state machine: executes chosen slots in order, and each read as soon as its slot is executed. The loop says many
@@ -27,7 +27,7 @@ import org.slf4j.LoggerFactory;
  * <p>What waits here is bounded by the loop, which stops taking values off the wire while {@link #backlogBytes} is too large.
  */
 public final class Applier implements Job {
-    private static final Logger LOG = LoggerFactory.getLogger(Applier.class);
+    private static final Logger LOG = NodeLog.of(Applier.class);
 
     /** What the loop hands over. */
     private interface Task {
@@ -329,6 +329,11 @@ public final class Applier implements Job {
         boolean more = tasks.take(taken, 0);
         workOff(Integer.MAX_VALUE);
         return more && !stopping;
+    }
+
+    /** {@return whether something was handed over and not taken yet; any thread} */
+    public boolean hasTasks() {
+        return !tasks.isEmpty();
     }
 
     /** {@return whether something waits to be done} */

@@ -61,7 +61,7 @@ public record Interval(
         while (equal < marked.size() && own.getShort() == other.getShort()) {
             equal++;
         }
-        long between = Intervals.commandsForEachMark(commands);
+        long between = marked.isEmpty() ? 1 : Long.highestOneBit(commands / marked.size());
         if (equal < marked.size() && between == 1) {
             return marked.get(equal).toString();
         }

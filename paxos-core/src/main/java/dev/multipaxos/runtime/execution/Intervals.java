@@ -2,15 +2,16 @@ package dev.multipaxos.runtime.execution;
 
 import dev.multipaxos.StateMachine;
 import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.runtime.loop.TimeSource;
 import dev.multipaxos.wire.Edge.CopyDigest;
 import java.nio.ByteBuffer;
+import java.util.Arrays;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Sums up what the state machine comes to, one interval of the log after the other, so that members can compare their
@@ -20,7 +21,7 @@ import org.slf4j.LoggerFactory;
  * <p>Owned by the thread that executes.
  */
 public final class Intervals {
-    private static final Logger LOG = LoggerFactory.getLogger(Intervals.class);
+    private static final Logger LOG = NodeLog.of(Intervals.class);
 
     /** A number for each byte, always the same. */
     private static final long[] NUMBERS = new long[256];
@@ -47,10 +48,11 @@ public final class Intervals {
     private long commands;
     private long answers;
 
-    private final short[] marks = new short[CopyDigest.MARKS_MAX];
-    private final long[] slots = new long[CopyDigest.MARKS_MAX];
-    private final long[] sessions = new long[CopyDigest.MARKS_MAX];
-    private final long[] sequences = new long[CopyDigest.MARKS_MAX];
+    private short[] marks = new short[1];
+    private long[] slots = new long[1];
+    private long[] sessions = new long[1];
+    private long[] sequences = new long[1];
+    private int marksMax = CopyDigest.MARKS_MAX;
     private int marked;
     private long between = 1; // commands for each mark, a power of two
 
@@ -115,10 +117,19 @@ public final class Intervals {
             slots[marked] = slot;
             sessions[marked] = session;
             sequences[marked] = sequence;
-            if (++marked == marks.length) {
+            if (++marked == marksMax) {
                 thinOut();
+            } else if (marked == marks.length) {
+                grow();
             }
         }
+    }
+
+    private void grow() {
+        marks = Arrays.copyOf(marks, 2 * marked);
+        slots = Arrays.copyOf(slots, 2 * marked);
+        sessions = Arrays.copyOf(sessions, 2 * marked);
+        sequences = Arrays.copyOf(sequences, 2 * marked);
     }
 
     private void thinOut() {
@@ -133,9 +144,13 @@ public final class Intervals {
         between *= 2;
     }
 
-    /** {@return how many commands there are for each mark, of so many in all} */
-    static long commandsForEachMark(long commands) {
-        return Math.max(1, Long.highestOneBit(commands / (CopyDigest.MARKS_MAX / 2)));
+    /**
+     * Keeps fewer marks, by which the first answer that differs is found. Before the first command.
+     *
+     * @param most a power of two, at least 2; the same on every member
+     */
+    public void keepMarks(int most) {
+        marksMax = most;
     }
 
     /**

@@ -40,12 +40,20 @@ public final class LogEvents {
      * @return whether it, or what it passes them on to, implements one of these methods
      */
     public static boolean uses(StateMachine<?, ?> machine) {
+        return implement(innermost(machine), "nextTimer") || mindsSessions(machine);
+    }
+
+    /** {@return whether a session may own something in a state machine, since that wants to know when one ends} */
+    public static boolean mindsSessions(StateMachine<?, ?> machine) {
+        return implement(innermost(machine), "sessionEnded", StateMachine.Context.class, long.class);
+    }
+
+    private static StateMachine<?, ?> innermost(StateMachine<?, ?> machine) {
         StateMachine<?, ?> innermost = machine;
         while (innermost instanceof StateMachineWrapper wrapper) {
             innermost = wrapper.wrapped();
         }
-        return implement(innermost, "nextTimer")
-                || implement(innermost, "sessionEnded", StateMachine.Context.class, long.class);
+        return innermost;
     }
 
     private static boolean implement(StateMachine<?, ?> machine, String method, Class<?>... parameters) {

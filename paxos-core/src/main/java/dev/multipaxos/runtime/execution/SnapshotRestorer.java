@@ -1,5 +1,6 @@
 package dev.multipaxos.runtime.execution;
 
+import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.spi.SnapshotStore;
 import dev.multipaxos.spi.StorageException;
 import dev.multipaxos.wire.FoundingRecord;
@@ -12,7 +13,6 @@ import java.io.UncheckedIOException;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Sets what is replicated to a stored snapshot. All of it is read twice: once to be sure of it, and only then by the state
@@ -23,7 +23,7 @@ import org.slf4j.LoggerFactory;
  * @param execution what is set
  */
 public record SnapshotRestorer(SnapshotStore store, FoundingRecord founding, Execution<?, ?> execution) {
-    private static final Logger LOG = LoggerFactory.getLogger(SnapshotRestorer.class);
+    private static final Logger LOG = NodeLog.of(SnapshotRestorer.class);
 
     /**
      * What the state machine was set to.

@@ -1,14 +1,14 @@
 package dev.multipaxos.runtime.journal;
 
 import dev.multipaxos.PaxosException;
+import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.spi.DiskSpace;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** The room on the node's disk, as the event loop, its owner, has last taken note of it. */
 public final class DiskRoom {
-    private static final Logger LOG = LoggerFactory.getLogger(DiskRoom.class);
+    private static final Logger LOG = NodeLog.of(DiskRoom.class);
 
     private final int node;
     private final Supplier<DiskSpace> disk;

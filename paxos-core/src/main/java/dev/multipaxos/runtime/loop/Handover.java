@@ -15,6 +15,7 @@ public final class Handover<T> {
     private final List<T> said = new ArrayList<>(); // the loop's
     private final List<T> queue = new ArrayList<>(); // guarded by this
     private boolean finished; // guarded by this
+    private boolean rung; // guarded by this
 
     /** Notes one thing. Loop only. */
     public void say(T thing) {
@@ -63,7 +64,7 @@ public final class Handover<T> {
      */
     public synchronized boolean await(long waitMillis) {
         long deadline = System.nanoTime() + waitMillis * 1_000_000;
-        while (queue.isEmpty() && !finished) {
+        while (queue.isEmpty() && !finished && !rung) {
             long left = waitMillis == 0 ? 0 : (deadline - System.nanoTime() + 999_999) / 1_000_000;
             if (left < 0 || (left == 0 && waitMillis > 0)) {
                 break;
@@ -74,7 +75,14 @@ public final class Handover<T> {
                 // Nobody ends these threads that way; a callback or a state machine may have left it set.
             }
         }
+        rung = false;
         return !queue.isEmpty() || !finished;
+    }
+
+    /** Ends the present wait of the other side, or else the next one, though nothing was handed over. Any thread. */
+    public synchronized void ring() {
+        rung = true;
+        notifyAll();
     }
 
     /** Takes what is there, without waiting. */

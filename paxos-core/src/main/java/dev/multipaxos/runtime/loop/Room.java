@@ -4,7 +4,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 
 /** How much room is left for what waits at a node: bounded in count and bytes. Thread-safe. */
-public final class Room {
+public sealed class Room permits PartOfRoom {
 
     private final int countMax;
     private final long bytesMax;

@@ -6,7 +6,6 @@ import java.time.Instant;
 import java.util.List;
 import java.util.function.LongSupplier;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * The clock that a leader stamps batches with ({@code docs/guide/clocks.md}). Log time can never go back, and takes idle sessions with it. So
@@ -14,10 +13,10 @@ import org.slf4j.LoggerFactory;
  * sessions kept alive before each, where it is far ahead; and by going on more slowly where it is behind. Owned by the event loop.
  */
 public final class StampClock {
-    private static final Logger LOG = LoggerFactory.getLogger(StampClock.class);
+    private static final Logger LOG = NodeLog.of(StampClock.class);
 
     /** A wall clock that is no further ahead is followed at once. */
-    static final long NEAR_MILLIS = 5_000;
+    public static final long NEAR_MILLIS = 5_000;
     /** One that is further ahead is not followed: one wrong clock must not take the log along for ever. */
     static final long FAR_MILLIS = Duration.ofDays(7).toMillis();
     /** After a renewal of all sessions log time may be so far from when they were asked for: as long again is left to their clients. */
@@ -64,6 +63,7 @@ public final class StampClock {
     private long doubted = NEVER; // since when other leaders' stamps are far behind this clock; monotonic
     private long renewed = NEVER; // when the last renewal began; monotonic
     private Standing standing = Standing.NEAR;
+    private boolean isReadRarely;
 
     /**
      * Starts from what the wall clock says now: how long a log has stood still that nobody led, only that can tell.
@@ -93,6 +93,23 @@ public final class StampClock {
         this.unset = wall < Math.max(heard, UNSET_MILLIS);
     }
 
+    /** Hours may pass between two looks. The monotonic clock itself leaves out the times in which the process has slept. */
+    public void readRarely() {
+        isReadRarely = true;
+    }
+
+    /** {@return in how many milliseconds a leader has something to propose; {@link Long#MAX_VALUE} if never} */
+    public long dueInMillis() {
+        if (standing == Standing.AHEAD || renewal.hasCommands()) {
+            return 0;
+        }
+        long timer = timerMillis.getAsLong();
+        if (timer == Long.MAX_VALUE) {
+            return timer;
+        }
+        return Math.max(0, timer > stamped ? timer - now() : stampedAt + TIMER_AGAIN_MILLIS - looked);
+    }
+
     /** Learns which sessions are open, having asked for them. */
     public void onOpenSessions(List<Long> ids) {
         renewal.onOpenSessions(ids);
@@ -106,7 +123,8 @@ public final class StampClock {
     /** Reads the clocks: often, whoever leads. What it means is said by {@link #lead} or {@link #follow}. */
     public void look() {
         long now = monotonicMillis.getAsLong();
-        long passed = Math.min(now - looked, NEAR_MILLIS); // a node that slept longer has heard no client meanwhile
+        // A node that slept longer has heard no client meanwhile.
+        long passed = isReadRarely ? now - looked : Math.min(now - looked, NEAR_MILLIS);
         looked = now;
         wall = wallMillis.getAsLong();
         time += passed;

@@ -10,7 +10,6 @@ import dev.multipaxos.spi.StorageException;
 import dev.multipaxos.wire.FoundingRecord;
 import dev.multipaxos.wire.FoundingRecord.Founder;
 import dev.multipaxos.wire.FoundingRecordCodec;
-import dev.multipaxos.wire.HostedGroups;
 import dev.multipaxos.wire.Levels;
 import dev.multipaxos.wire.Pinned;
 import dev.multipaxos.wire.WireException;
@@ -43,7 +42,9 @@ public record Founding(FoundingRecord record, Bytes encoded, FoundingRecord told
     public static Founding of(NodeSettings<?, ?> settings) throws StorageException {
         Joining joining = settings.joining();
         if (joining != null) {
-            return found(joining.foundingRecord());
+            Founding found = found(joining.foundingRecord());
+            checkKind(settings, found.record());
+            return found;
         }
         FoundingRecord asWritten = told(settings);
         Bytes stored = settings.storage().foundingRecord();
@@ -54,16 +55,9 @@ public record Founding(FoundingRecord record, Bytes encoded, FoundingRecord told
         if (stored.length() == 0) {
             return new Founding(told, FoundingRecordCodec.encode(told), told, asWritten);
         }
-        if (stored.equals(HostedGroups.FOUNDING_RECORD)) {
-            throw new StorageException(
-                    StorageException.Code.FOREIGN,
-                    settings.storage()
-                            + " has several groups: start it with the PaxosHost that it belongs to, or give node "
-                            + settings.node() + " a directory of its own",
-                    null);
-        }
         try {
             FoundingRecord record = FoundingRecordCodec.decode(stored);
+            checkKind(settings, record);
             asWritten = asWritten.withOrigin(record.origin()); // of which a start says nothing
             told = told.withOrigin(record.origin());
             return new Founding(record, stored, record.equals(asWritten) ? record : told, asWritten);
@@ -74,6 +68,19 @@ public record Founding(FoundingRecord record, Bytes encoded, FoundingRecord told
                             + " was founded by a version of the library that this one does not know: " + e.getMessage()
                             + ". Start that version, or a later one",
                     e);
+        }
+    }
+
+    /** Neither a host nor a single node starts on the storage of the other. */
+    private static void checkKind(NodeSettings<?, ?> settings, FoundingRecord stored) throws StorageException {
+        boolean isHosts = stored.group() == FoundingRecord.CATALOG;
+        if (isHosts != (settings.group() == FoundingRecord.CATALOG)) {
+            throw new StorageException(
+                    StorageException.Code.FOREIGN,
+                    settings.storage() + " belongs to a " + (isHosts ? "PaxosHost" : "PaxosNode")
+                            + ": start it as one, or give this " + (isHosts ? "node" : "host")
+                            + " a directory of its own",
+                    null);
         }
     }
 

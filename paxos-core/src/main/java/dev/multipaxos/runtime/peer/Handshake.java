@@ -15,6 +15,7 @@ import dev.multipaxos.wire.Levels;
 import dev.multipaxos.wire.Pinned;
 import dev.multipaxos.wire.WireException;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
@@ -31,6 +32,7 @@ public final class Handshake {
     private final NodeIdentity identity;
     private final Map<Integer, KnownStorage> storages = new ConcurrentHashMap<>();
     private volatile Register members;
+    private boolean borrows; // the loop's: another node of this host judges storages, and writes them down
     private volatile Levels required = Levels.NONE; // changed under this lock, as is what follows
     private volatile Set<Integer> lagging = Set.of(); // the peers that can read less
 
@@ -83,6 +85,19 @@ public final class Handshake {
                         : new KnownStorage(identity.cluster(), node, storageId));
     }
 
+    /**
+     * Knows a peer from now on as another node of this host knows the peer's host.
+     *
+     * @param node the peer
+     * @param judge has let that host in
+     * @param host the id of that host
+     */
+    public void borrow(int node, Handshake judge, int host) {
+        borrows = true;
+        storages.put(node, Objects.requireNonNull(judge.storages.get(host), "the host was let in"));
+        noteLagging();
+    }
+
     /** {@return whether a peer's storage is known but not on the disk yet} */
     public boolean awaitsDisk(int node) {
         KnownStorage storage = storages.get(node);
@@ -98,7 +113,7 @@ public final class Handshake {
     @Nullable
     public Pinned news(int node) {
         KnownStorage storage = storages.get(node);
-        return storage == null ? null : storage.news();
+        return storage == null || borrows ? null : storage.news();
     }
 
     /**

@@ -146,17 +146,13 @@ public final class PeerGate implements Transport.Receiver {
 
     @Override
     public void onPeerConnected(int node) {
-        synchronized (connected) {
-            connected.add(node);
-        }
+        reachable(node, true);
         mailbox.add(new Reachable(node, true));
     }
 
     @Override
     public void onPeerDisconnected(int node) {
-        synchronized (connected) {
-            connected.remove(node);
-        }
+        reachable(node, false);
         mailbox.add(new Reachable(node, false));
     }
 
@@ -164,6 +160,17 @@ public final class PeerGate implements Transport.Receiver {
     public Set<Integer> connected() {
         synchronized (connected) {
             return new TreeSet<>(connected);
+        }
+    }
+
+    /** Notes whether a peer can be reached, without telling the loop. */
+    public void reachable(int node, boolean isReached) {
+        synchronized (connected) {
+            if (isReached) {
+                connected.add(node);
+            } else {
+                connected.remove(node);
+            }
         }
     }
 }

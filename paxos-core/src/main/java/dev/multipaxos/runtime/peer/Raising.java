@@ -5,6 +5,7 @@ import dev.multipaxos.core.Message;
 import dev.multipaxos.core.Register;
 import dev.multipaxos.core.Value;
 import dev.multipaxos.runtime.execution.AgreedLevels;
+import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.wire.Command;
 import dev.multipaxos.wire.Commands;
 import dev.multipaxos.wire.Levels;
@@ -14,14 +15,13 @@ import java.util.TreeMap;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Has the log say what all members can read, once this node leads, wants more than it says, and has heard from every member, in its
  * present life, that it can. Owned by the event loop.
  */
 public final class Raising {
-    private static final Logger LOG = LoggerFactory.getLogger(Raising.class);
+    private static final Logger LOG = NodeLog.of(Raising.class);
 
     private final NodeIdentity identity;
     private List<Integer> others;

@@ -2,10 +2,10 @@ package dev.multipaxos.runtime.snapshot;
 
 import dev.multipaxos.Retention;
 import dev.multipaxos.runtime.journal.JournalJob;
+import dev.multipaxos.runtime.loop.NodeLog;
 import java.util.function.LongConsumer;
 import java.util.function.LongUnaryOperator;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * What the journal may let go of: the log that a snapshot or the state machine's own store stands for, but for what is held for
@@ -13,7 +13,7 @@ import org.slf4j.LoggerFactory;
  * little room. Owned by the event loop.
  */
 public final class JournalTrim {
-    private static final Logger LOG = LoggerFactory.getLogger(JournalTrim.class);
+    private static final Logger LOG = NodeLog.of(JournalTrim.class);
 
     private final int self;
     private final Retention retention;

@@ -7,6 +7,7 @@ import dev.multipaxos.runtime.loop.Job;
 import dev.multipaxos.runtime.loop.Mail;
 import dev.multipaxos.runtime.loop.Mailbox;
 import dev.multipaxos.runtime.loop.Meters;
+import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.runtime.loop.TimeSource;
 import dev.multipaxos.spi.SnapshotStore;
 import dev.multipaxos.spi.StorageException;
@@ -15,14 +16,13 @@ import java.io.IOException;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Writes captured states, one at a time, and tells the loop how that went. What the state machine or the disk makes impossible
  * costs the snapshot and nothing else; the one before it stays.
  */
 public final class SnapshotJob implements Job {
-    private static final Logger LOG = LoggerFactory.getLogger(SnapshotJob.class);
+    private static final Logger LOG = NodeLog.of(SnapshotJob.class);
 
     /** A snapshot is durable, and counts unless it is on trial. */
     public record Taken(SnapshotStore.Id id, long writtenMillis, boolean onTrial) implements Mail<SnapshotEvents> {
@@ -243,7 +243,7 @@ public final class SnapshotJob implements Job {
                     id.bytes(),
                     (time.nanoTime() - begunNanos) / 1_000_000);
             meters.wrote(measured, id.slot(), id.bytes());
-            mailbox.add(new Taken(id, now, isTried));
+            HostedSnapshots.whenDurableIn(store, () -> mailbox.add(new Taken(id, now, isTried)));
         }
     }
 

@@ -1,6 +1,7 @@
 package dev.multipaxos.runtime.snapshot;
 
 import dev.multipaxos.SnapshotTransfer;
+import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.spi.SnapshotStore;
 import dev.multipaxos.spi.StorageException;
 import dev.multipaxos.wire.Edge;
@@ -12,7 +13,6 @@ import java.util.TreeMap;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Fetches a snapshot from another member when this node needs slots that nobody has in a journal any more. Members offer theirs in
@@ -25,7 +25,7 @@ import org.slf4j.LoggerFactory;
  * <p>Owned by the thread of {@link TransferJob}.
  */
 final class SnapshotReceiver {
-    private static final Logger LOG = LoggerFactory.getLogger(SnapshotReceiver.class);
+    private static final Logger LOG = NodeLog.of(SnapshotReceiver.class);
 
     /** An offer counts only when nothing was executed for so long: else another member has the log. */
     static final long STALLED_NANOS = 1_000_000_000;
@@ -113,7 +113,8 @@ final class SnapshotReceiver {
             return;
         }
         offers.put(from, new Offered(id, nowNanos));
-        if (incoming == null && nowNanos >= notBeforeNanos && nowNanos - executedNanos >= STALLED_NANOS) {
+        boolean isCheap = store instanceof HostedSnapshots && id.bytes() <= HostedSnapshots.SMALL_BYTES_MAX;
+        if (incoming == null && nowNanos >= notBeforeNanos && (isCheap || nowNanos - executedNanos >= STALLED_NANOS)) {
             beginBest(nowNanos);
         }
     }
@@ -258,7 +259,7 @@ final class SnapshotReceiver {
         keptAliveNanos = nowNanos;
         now.keepAlive();
         ended(now, true);
-        host.install(now.id());
+        HostedSnapshots.whenDurableIn(store, () -> host.install(now.id()));
     }
 
     /** The state machine is at this slot or beyond. */

@@ -1,10 +1,10 @@
 package dev.multipaxos.runtime.snapshot;
 
+import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.spi.SnapshotStore;
 import dev.multipaxos.spi.StorageException;
 import java.util.function.LongSupplier;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Tries again to read a snapshot of this node's own that could not be read: what is in it may be nowhere else. As soon as it can be
@@ -13,7 +13,7 @@ import org.slf4j.LoggerFactory;
  * <p>Owned by the thread of {@link TransferJob}.
  */
 final class SnapshotRetry {
-    private static final Logger LOG = LoggerFactory.getLogger(SnapshotRetry.class);
+    private static final Logger LOG = NodeLog.of(SnapshotRetry.class);
 
     /** The pause before the first attempt; it doubles with each that fails. */
     static final long PAUSE_NANOS_MIN = 1_000_000_000L;

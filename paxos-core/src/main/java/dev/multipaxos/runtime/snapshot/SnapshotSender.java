@@ -1,6 +1,7 @@
 package dev.multipaxos.runtime.snapshot;
 
 import dev.multipaxos.SnapshotTransfer;
+import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.spi.SnapshotStore;
 import dev.multipaxos.spi.StorageException;
 import dev.multipaxos.wire.Edge;
@@ -13,7 +14,6 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Serves this node's snapshots to members whose log cannot be filled from anybody's journal. The receiver asks for each
@@ -25,7 +25,7 @@ import org.slf4j.LoggerFactory;
  * <p>Owned by the thread of {@link TransferJob}, {@link #lowestNeeded} apart.
  */
 final class SnapshotSender {
-    private static final Logger LOG = LoggerFactory.getLogger(SnapshotSender.class);
+    private static final Logger LOG = NodeLog.of(SnapshotSender.class);
 
     /** A receiver that was not heard of for so long is given up, and the log behind its snapshot may go. */
     static final long SILENT_NANOS_MAX = 30_000_000_000L;

@@ -308,6 +308,23 @@ public final class Snapshots {
         tell.accept(listener -> listener.snapshotKept(kept.slot()));
     }
 
+    /** A journal that is shared with other groups has grown. Begins a snapshot, unless one is being taken or none can be. */
+    public void onDue() {
+        if (!taking && !repair.isRebuilding()) {
+            begin();
+        }
+    }
+
+    /** {@return whether one is being taken} */
+    public boolean isTaking() {
+        return taking;
+    }
+
+    /** {@return whether a later {@link #sweep} may begin one in the place of what the disk has lost} */
+    public boolean isRepairDue() {
+        return repair.isDue();
+    }
+
     /** Fails who waits: the node stops. */
     public void failAll(Ending ending) {
         served.forEach(call -> call.fail(ending.exception(false)));

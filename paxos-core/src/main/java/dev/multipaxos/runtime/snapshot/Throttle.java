@@ -4,7 +4,7 @@ package dev.multipaxos.runtime.snapshot;
  * Lets so many bytes a second through, on average. What was not used is kept for a fraction of a second; what was used too much is
  * waited for. Not thread-safe.
  */
-final class Throttle {
+public final class Throttle {
 
     /** Unused room is kept for this part of a second. */
     private static final int BURSTS_PER_SECOND = 10;
@@ -21,7 +21,7 @@ final class Throttle {
      * @param bytesPerSecond the rate
      * @param nowNanos now
      */
-    Throttle(long bytesPerSecond, long nowNanos) {
+    public Throttle(long bytesPerSecond, long nowNanos) {
         this.bytesPerSecond = bytesPerSecond;
         this.room = burst();
         this.filledNanos = nowNanos;

@@ -111,7 +111,7 @@ public final class TransferJob implements Job, LogReader.Transfers {
         long now = time.nanoTime();
         SnapshotStore store = settings.storage().snapshots();
         TransferHost host = new Host();
-        Throttle throttle = new Throttle(rate, now);
+        Throttle throttle = store instanceof HostedSnapshots hosted ? hosted.throttle() : new Throttle(rate, now);
         sender = new SnapshotSender(node, group, store, throttle, rate, partBytesMax, host);
         copies = new SnapshotCopies(
                 group,
@@ -232,6 +232,13 @@ public final class TransferJob implements Job, LogReader.Transfers {
         }
     }
 
+    /** {@return whether something was said that waits for this job; any thread} */
+    public boolean hasTasks() {
+        synchronized (queue) {
+            return !queue.isEmpty();
+        }
+    }
+
     /** Ends the thread after what it is at. Any thread. */
     public void finish() {
         synchronized (queue) {
@@ -285,7 +292,7 @@ public final class TransferJob implements Job, LogReader.Transfers {
     }
 
     /** {@return when something is to be done though nobody says anything; {@link Long#MAX_VALUE} if never} */
-    long dueNanos() {
+    public long dueNanos() {
         long transfers = Math.min(sender.dueNanos(time.nanoTime()), receiver.dueNanos());
         return Math.min(transfers, Math.min(retry.dueNanos(), copies.dueNanos()));
     }

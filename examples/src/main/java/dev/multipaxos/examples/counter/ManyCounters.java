@@ -1,0 +1,35 @@
+package dev.multipaxos.examples.counter;
+
+import dev.multipaxos.Codec;
+import dev.multipaxos.GroupType;
+import dev.multipaxos.Membership;
+import dev.multipaxos.PaxosHost;
+import dev.multipaxos.Timing;
+import dev.multipaxos.storage.FileStorage;
+import dev.multipaxos.transport.netty.NettyTransport;
+import java.nio.file.Path;
+import java.time.Duration;
+
+/** A counter for each customer, each a group of its own. Start it three times: with 1, 2 and 3, and some names. */
+public final class ManyCounters {
+
+    static final GroupType<HelloCounter, Long, Long> COUNTER =
+            GroupType.of("counter", name -> new HelloCounter(), Codec.int64(), Codec.int64());
+
+    private ManyCounters() {}
+
+    public static void main(String[] args) {
+        int id = Integer.parseInt(args[0]);
+        PaxosHost host = PaxosHost.builder()
+                .member(id, Membership.of("1=127.0.0.1:7101", "2=127.0.0.1:7102", "3=127.0.0.1:7103"))
+                .storage(FileStorage.at(Path.of("data", "host-" + id)))
+                .transport(NettyTransport.tcp())
+                .timing(Timing.defaults().withCallDeadline(Duration.ofMinutes(5))) // the first start waits for all
+                .types(COUNTER)
+                .start();
+        for (int i = 1; i < args.length; i++) {
+            var counter = host.create(COUNTER, args[i]).join(); // or the one that is there
+            System.out.printf("%s: %d%n", counter.name(), counter.propose(1L).join());
+        }
+    }
+}

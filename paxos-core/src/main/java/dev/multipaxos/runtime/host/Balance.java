@@ -1,0 +1,112 @@
+package dev.multipaxos.runtime.host;
+
+import dev.multipaxos.wire.GroupEntry;
+import dev.multipaxos.wire.GroupEntry.Placement;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/** Hands groups over to hosts that have less to lead, or that were wished for. Looks at all groups once a second. Owned by the loop. */
+final class Balance {
+
+    private static final int HAND_OVERS_MAX = 100;
+
+    /** A host gets groups only while its load is below this part of the giver's, so that they do not go back and forth. */
+    private static final double MARGIN = 0.8;
+
+    /** So many times T a host must have been in touch before it is given any group. */
+    private static final int STEADY_ELECTIONS = 8;
+
+    /** So many times T a leader keeps its group, unless another one is preferred. */
+    private static final int STAY_ELECTIONS = 40;
+
+    private static final long LEADERLESS_NANOS = 5_000_000_000L;
+
+    private final HostParts host;
+    private final Peers peers;
+    private final long electionNanos;
+    private long load;
+
+    Balance(HostParts host, Peers peers) {
+        this.host = host;
+        this.peers = peers;
+        this.electionNanos = host.timing().election().toNanos();
+    }
+
+    /** {@return what the groups weigh that this host leads} */
+    long load() {
+        return load;
+    }
+
+    void look(Collection<HostedGroup<?, ?, ?>> groups, long nowNanos) {
+        List<HostedGroup<?, ?, ?>> led = new ArrayList<>();
+        int self = host.self();
+        load = 0;
+        for (HostedGroup<?, ?, ?> group : groups) {
+            GroupView view = group.view();
+            view.count();
+            if (view.leader() == self) {
+                load += view.weight();
+                led.add(group);
+            } else if (group.running() != null && view.takeLeaderless(nowNanos, LEADERLESS_NANOS)) {
+                String name = group.entry().name();
+                host.herald().tell(listener -> listener.groupLeaderless(name));
+            }
+        }
+        Map<Integer, Long> loads = takers();
+        boolean isUneven = loads.values().stream().anyMatch(other -> other < MARGIN * load);
+        int left = HAND_OVERS_MAX;
+        for (int i = 0; i < led.size() && left > 0; i++) {
+            HostedGroup<?, ?, ?> group = led.get(i);
+            left -= (isUneven || group.entry().preferred() != 0) && handOver(group, loads, nowNanos) ? 1 : 0;
+        }
+    }
+
+    /** {@return the loads of the hosts that can be given groups} */
+    private Map<Integer, Long> takers() {
+        Map<Integer, Long> loads = new HashMap<>();
+        for (int id : peers.inTouch()) {
+            Peer peer = peers.get(id);
+            if (peer.said().able()
+                    && peer.steadyTicks()
+                            >= (long) STEADY_ELECTIONS * host.timing().electionTicks()) {
+                loads.put(id, peer.said().load());
+            }
+        }
+        return loads;
+    }
+
+    private boolean handOver(HostedGroup<?, ?, ?> group, Map<Integer, Long> loads, long nowNanos) {
+        GroupEntry entry = group.entry();
+        long weight = group.view().weight();
+        Placement heir = entry.isMoving() ? null : heir(entry, weight, loads);
+        if (heir == null
+                || !group.view()
+                        .takeHandOver(nowNanos, (entry.preferred() == 0 ? STAY_ELECTIONS : 1) * electionNanos)) {
+            return false;
+        }
+        group.handOver(heir);
+        loads.merge(heir.host(), weight, Long::sum);
+        load -= weight;
+        return true;
+    }
+
+    private @Nullable Placement heir(GroupEntry entry, long weight, Map<Integer, Long> loads) {
+        if (entry.preferred() != 0) {
+            return loads.containsKey(entry.preferred()) ? entry.on(entry.preferred()) : null;
+        }
+        Placement heir = null;
+        long lowest = Long.MAX_VALUE;
+        for (Placement one : entry.placements()) {
+            long other = loads.getOrDefault(one.host(), Long.MAX_VALUE);
+            if (other < lowest && other < MARGIN * load && other + weight <= load - weight) {
+                heir = one;
+                lowest = other;
+            }
+        }
+        return heir;
+    }
+}

@@ -1,0 +1,160 @@
+package dev.multipaxos.runtime.host;
+
+import dev.multipaxos.GroupType;
+import dev.multipaxos.Members;
+import dev.multipaxos.MembershipChange;
+import dev.multipaxos.PaxosException;
+import dev.multipaxos.core.Register;
+import dev.multipaxos.runtime.HostedNode;
+import dev.multipaxos.runtime.loop.NodeLog;
+import dev.multipaxos.wire.CatalogCommand;
+import dev.multipaxos.wire.CatalogCommand.Answer;
+import dev.multipaxos.wire.HostEntry;
+import java.util.ArrayDeque;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.event.Level;
+
+/**
+ * Drives the catalog's node, and does what a host owes to the catalog: becomes a member, says that it has started, reports what is
+ * done, and lets retired hosts go. Whatever stops that node stops the host. Owned by the loop.
+ */
+final class CatalogDuties implements Tenant {
+
+    private static final int REPORTS_AT_ONCE = 1_024;
+
+    private final HostLoop loop;
+    private final HostParts host;
+    private final HostedNode<CatalogCommand, Answer> node;
+    private final NodeWork work;
+    private final ArrayDeque<CatalogCommand> reports = new ArrayDeque<>();
+    private volatile boolean rung = true;
+    private int reporting;
+    private boolean hasAnnounced;
+    private boolean isCurrent;
+    private @Nullable MembershipChange change;
+
+    CatalogDuties(HostLoop loop, HostParts host) {
+        this.loop = loop;
+        this.host = host;
+        this.node = host.catalogNode();
+        this.work = new NodeWork(
+                host, this, node, host.crews().catalog(), host.crews().catalog());
+        node.wakeBy(this::ring);
+    }
+
+    /** Gives the node a turn, if it has asked for one or a tick has passed. */
+    void turn(boolean isTick) {
+        if (!rung && !isTick) {
+            return;
+        }
+        rung = false;
+        NodeLog.speakFor(this);
+        node.turn();
+        work.afterTurn(loop.nowNanos());
+        loop.groups().follow();
+        while (isTick && reporting < REPORTS_AT_ONCE && !reports.isEmpty()) {
+            send(reports.remove());
+        }
+    }
+
+    /** Has the catalog execute a command, however long that takes. */
+    void report(CatalogCommand command) {
+        reports.add(command);
+    }
+
+    private void send(CatalogCommand command) {
+        reporting++;
+        CompletableFuture<?> unused = node.calls()
+                .propose(command, host.timing().callDeadline())
+                .whenComplete((answer, failure) -> host.mailbox().add(ignored -> onAnswer(command, answer)));
+    }
+
+    private void onAnswer(CatalogCommand command, @Nullable Answer answer) {
+        reporting--;
+        if (answer == null) {
+            report(command);
+        } else if (command instanceof CatalogCommand.Announce && !isCurrent) {
+            if (!answer.refusal().isEmpty()) {
+                throw new PaxosException.StorageRefused(
+                        PaxosException.StorageRefused.Reason.LOST_MEMORY, answer.refusal());
+            }
+            isCurrent = true;
+            loop.groups().onCurrent();
+        }
+    }
+
+    /** Once a heartbeat. */
+    void look() {
+        Register register = node.replica().register();
+        if (register.isMember(host.self()) && !hasAnnounced) {
+            hasAnnounced = true;
+            announce();
+        }
+        if (node.journal().writer().space().level() != host.journal().space().level()) {
+            host.writers().say(node.journal());
+        }
+        if (change != null && !change.future().isDone()) {
+            return;
+        }
+        Members members = Members.by(node.calls()::changeMembers);
+        if (!register.isMember(host.self()) && !register.isRemoved(host.self())) {
+            change = members.add(host.self());
+        } else if (node.replica().isLeader()) {
+            host.catalog().hosts().stream()
+                    .filter(one -> one.retired()
+                            && register.members().contains(one.id())
+                            && host.catalog().leaving(one.id()) == 0)
+                    .findFirst()
+                    .ifPresent(one -> change = members.remove(one.id()));
+        }
+    }
+
+    private void announce() {
+        List<String> types =
+                host.settings().types().stream().map(GroupType::name).toList();
+        report(new CatalogCommand.Announce(new HostEntry(
+                host.self(), node.identity().storageId(), types, host.settings().groupsMax(), false)));
+    }
+
+    /** The journal is swept. A vote that came to nothing would hold its segment until a command takes that slot. */
+    void onSweep() {
+        if (isCurrent && reporting == 0 && node.replica().top() > node.replica().chosenUpTo()) {
+            announce();
+        }
+        node.snapshots().onDue();
+        rung = true;
+    }
+
+    void stop(@Nullable Throwable cause) {
+        node.stop(cause);
+        work.stop();
+    }
+
+    @Override
+    public void ring() {
+        rung = true;
+        host.mailbox().poke();
+    }
+
+    @Override
+    public void failed(Throwable cause) {
+        loop.stop(cause);
+    }
+
+    @Override
+    public boolean isLarge() {
+        return true;
+    }
+
+    @Override
+    public String prefix() {
+        return "catalog: ";
+    }
+
+    @Override
+    public Level level(Level wanted) {
+        return wanted;
+    }
+}

@@ -1,0 +1,45 @@
+package dev.multipaxos.runtime.host;
+
+import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.spi.Transport;
+import dev.multipaxos.wire.GroupEntry.Placement;
+
+/** The transport as a group's node has it: a member is reached over the connection to its host, which the catalog's node keeps. */
+record GroupTransport(int self, HostTransport transport) implements Transport {
+
+    @Override
+    public boolean send(int member, Bytes head, Bytes body) {
+        int to = Placement.hostOf(member);
+        return to != self && transport.send(to, head, body);
+    }
+
+    @Override
+    public boolean sendBulk(int member, Bytes head, Bytes body) {
+        int to = Placement.hostOf(member);
+        return to != self && transport.sendBulk(to, head, body);
+    }
+
+    @Override
+    public boolean sendToClient(long connection, Bytes head, Bytes body) {
+        return transport.sendToClient(connection, head, body);
+    }
+
+    @Override
+    public void closeClient(long connection) {
+        transport.closeClient(connection);
+    }
+
+    @Override
+    public int start(String bind, int frameBytesMax, Receiver receiver) {
+        throw new IllegalStateException("the host listens for all of its groups");
+    }
+
+    @Override
+    public void connect(int member, String address) {}
+
+    @Override
+    public void flush() {}
+
+    @Override
+    public void close() {}
+}

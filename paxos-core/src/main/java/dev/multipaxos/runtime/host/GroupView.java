@@ -1,0 +1,110 @@
+package dev.multipaxos.runtime.host;
+
+import dev.multipaxos.GroupStatus;
+import dev.multipaxos.core.Replica;
+import dev.multipaxos.wire.GroupEntry;
+import dev.multipaxos.wire.GroupEntry.Placement;
+import java.time.Duration;
+import org.jspecify.annotations.Nullable;
+
+/** What others may see of a group without asking the loop, which alone changes it. */
+final class GroupView {
+
+    private volatile int leader; // its host; 0 if none is known
+    private volatile long sinceNanos; // since when that is so
+    private volatile long chosenUpTo;
+    private volatile long behindSlots;
+    private volatile long slotsPerSecond;
+    private long countedUpTo;
+    private long triedNanos;
+    private boolean wasNamed; // to the listener, for having no leader
+    private int handOvers; // that were tried since the leader is the same
+
+    GroupView(long nowNanos) {
+        this.sinceNanos = nowNanos;
+    }
+
+    void opened(long upTo, long nowNanos) {
+        chosenUpTo = upTo;
+        countedUpTo = upTo;
+        sinceNanos = nowNanos;
+    }
+
+    void notice(Replica replica, long nowNanos) {
+        int known = Placement.hostOf(replica.leader());
+        if (known != leader) {
+            sinceNanos = nowNanos;
+            leader = known;
+            wasNamed = false;
+            handOvers = 0;
+        }
+        long behind = replica.knownUpTo() - (replica.slotOut() - 1);
+        if (chosenUpTo != replica.chosenUpTo() || behindSlots != behind) {
+            chosenUpTo = replica.chosenUpTo();
+            behindSlots = behind;
+        }
+    }
+
+    void stopped() {
+        leader = 0;
+        slotsPerSecond = 0;
+    }
+
+    int leader() {
+        return leader;
+    }
+
+    /** A second has passed. */
+    void count() {
+        if (slotsPerSecond != 0 || chosenUpTo != countedUpTo) {
+            slotsPerSecond = chosenUpTo - countedUpTo;
+            countedUpTo = chosenUpTo;
+        }
+    }
+
+    /** {@return what it adds to the load of the host that leads} */
+    long weight() {
+        return 1 + slotsPerSecond / 10;
+    }
+
+    /** {@return whether it has had no leader for so long; once for each time} */
+    boolean takeLeaderless(long nowNanos, long forNanos) {
+        boolean isNews = leader == 0 && !wasNamed && nowNanos - sinceNanos >= forNanos;
+        wasNamed |= isNews;
+        return isNews;
+    }
+
+    /** {@return whether the leader has led long enough to try a hand-over: twice as long after each one that came to nothing} */
+    boolean takeHandOver(long nowNanos, long afterNanos) {
+        long led = nowNanos - sinceNanos;
+        if (handOvers > 0 ? nowNanos - triedNanos < afterNanos << Math.min(handOvers, 6) : led < afterNanos) {
+            return false;
+        }
+        handOvers++;
+        triedNanos = nowNanos;
+        return true;
+    }
+
+    GroupStatus status(
+            GroupEntry entry,
+            GroupStatus.State state,
+            long nowNanos,
+            long executingNanos,
+            @Nullable Throwable failure) {
+        int known = leader;
+        boolean lacks = known == 0 && (state == GroupStatus.State.AWAKE || state == GroupStatus.State.RESTING);
+        return new GroupStatus(
+                entry.name(),
+                entry.type(),
+                state,
+                entry.hosts(),
+                entry.isMoving(),
+                known,
+                Duration.ofNanos(lacks ? Math.max(1, nowNanos - sinceNanos) : 0),
+                chosenUpTo,
+                behindSlots,
+                slotsPerSecond,
+                Duration.ofNanos(executingNanos),
+                failure);
+    }
+}

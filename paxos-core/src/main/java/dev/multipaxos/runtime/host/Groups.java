@@ -1,0 +1,183 @@
+package dev.multipaxos.runtime.host;
+
+import dev.multipaxos.wire.CatalogCommand;
+import dev.multipaxos.wire.GroupEntry;
+import dev.multipaxos.wire.GroupEntry.Placement;
+import java.util.ArrayDeque;
+import java.util.Collection;
+import java.util.HashSet;
+import java.util.IdentityHashMap;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/** Makes the groups on this host those that the catalog places here. Owned by the loop; any thread may look them up. */
+final class Groups {
+
+    /** So many groups come from other hosts at a time. One that takes longer than its patience goes on, and holds up no other. */
+    private static final int ARRIVING_MAX = 256;
+
+    private static final long ARRIVING_NANOS = 60_000_000_000L;
+
+    private final HostLoop loop;
+    private final HostParts host;
+    private final Map<String, HostedType<?, ?, ?>> types = new TreeMap<>();
+    private final Map<Integer, HostedGroup<?, ?, ?>> byId = new ConcurrentHashMap<>();
+    private final Map<Object, HostedGroup<?, ?, ?>> byMachine = new IdentityHashMap<>(); // guarded by itself
+    private final Map<HostedGroup<?, ?, ?>, Object> machines = new IdentityHashMap<>(); // guarded by byMachine
+    private final ArrayDeque<HostedGroup<?, ?, ?>> unfounded = new ArrayDeque<>();
+    private final ArrayDeque<HostedGroup<?, ?, ?>> awaited = new ArrayDeque<>();
+    private final Map<HostedGroup<?, ?, ?>, Long> arriving = new LinkedHashMap<>(); // since when
+    private final Set<Integer> ending = new HashSet<>(); // groups whose end here is reported, or will be
+    private boolean isCurrent;
+
+    Groups(HostLoop loop, HostParts host) {
+        this.loop = loop;
+        this.host = host;
+        host.settings().types().forEach(type -> types.put(type.name(), new HostedType<>(host, type)));
+    }
+
+    @Nullable
+    HostedGroup<?, ?, ?> get(int id) {
+        return byId.get(id);
+    }
+
+    Collection<HostedGroup<?, ?, ?>> all() {
+        return byId.values();
+    }
+
+    @Nullable
+    HostedType<?, ?, ?> type(String name) {
+        return types.get(name);
+    }
+
+    /** Refuses a state machine that another group has: both logs would be executed with it. Any thread. */
+    void checkUnused(Object machine, HostedGroup<?, ?, ?> group) {
+        synchronized (byMachine) {
+            HostedGroup<?, ?, ?> other = byMachine.get(machine);
+            if (other != null) {
+                throw new IllegalStateException("the factory of type \""
+                        + group.entry().type() + "\" has returned the state machine of group \""
+                        + other.entry().name() + "\" once more: it must make a new one each time");
+            } else if (!group.isStopped()) {
+                byMachine.put(machine, group);
+                machines.put(group, machine);
+            }
+        }
+    }
+
+    /** Reads what is new in the catalog. */
+    void follow() {
+        for (Integer id = host.catalog().nextChanged();
+                id != null;
+                id = host.catalog().nextChanged()) {
+            follow(id);
+        }
+        while (isCurrent && !unfounded.isEmpty()) {
+            open(unfounded.remove());
+        }
+        if (isCurrent && !awaited.isEmpty()) {
+            letArrive();
+        }
+    }
+
+    private void follow(int id) {
+        GroupEntry entry = host.catalog().group(id);
+        Placement own = entry == null ? null : entry.on(host.self());
+        HostedGroup<?, ?, ?> group = byId.get(id);
+        if (group != null
+                && (entry == null
+                        || entry.ending()
+                        || own == null
+                        || own.number() != group.own().number())) {
+            delete(group);
+            group = null;
+        }
+        if (entry == null || own == null) {
+            ending.remove(id);
+        } else if (entry.ending()) {
+            if (isCurrent && ending.add(id)) {
+                CatalogCommand ended = new CatalogCommand.Ended(id, host.self());
+                host.storage()
+                        .delete(
+                                own.number(),
+                                () -> host.mailbox()
+                                        .add(ignored -> loop.catalog().report(ended)));
+            }
+        } else if (group == null) {
+            add(entry, own);
+        } else if (!entry.equals(group.entry())) {
+            group.follow(entry);
+            if (!entry.isMoving()) {
+                arriving.remove(group);
+            }
+        }
+    }
+
+    /**
+     * What the journal has opens at once. Anything else waits until the catalog is known to be current: after a crash it may name a
+     * stay that is over and deleted, whose member would begin again without its promises.
+     */
+    private void add(GroupEntry entry, Placement own) {
+        HostedType<?, ?, ?> type = types.get(entry.type());
+        if (type == null) {
+            throw new IllegalStateException("group \"" + entry.name() + "\" on host " + host.self() + " is of type \""
+                    + entry.type() + "\", and this start knows only " + types.keySet() + ": add it with types(…)");
+        }
+        HostedGroup<?, ?, ?> group = new HostedGroup<>(loop, type, entry, own);
+        byId.put(entry.id(), group);
+        if (host.journal().has(own.number())) {
+            group.open();
+        } else {
+            (own.moves() == 0 ? unfounded : awaited).add(group);
+        }
+    }
+
+    private void letArrive() {
+        arriving.entrySet()
+                .removeIf(one -> one.getKey().isStopped() || loop.nowNanos() - one.getValue() >= ARRIVING_NANOS);
+        while (!awaited.isEmpty() && arriving.size() < ARRIVING_MAX) {
+            HostedGroup<?, ?, ?> next = awaited.remove();
+            if (open(next)) {
+                arriving.put(next, loop.nowNanos());
+            }
+        }
+    }
+
+    private static boolean open(HostedGroup<?, ?, ?> group) {
+        if (!group.isStopped()) {
+            group.open();
+        }
+        return !group.isStopped();
+    }
+
+    private void delete(HostedGroup<?, ?, ?> group) {
+        byId.remove(group.entry().id());
+        arriving.remove(group);
+        group.stop(null);
+        synchronized (byMachine) {
+            byMachine.remove(machines.remove(group));
+        }
+        String name = group.entry().name();
+        int number = group.own().number();
+        host.storage().delete(number, () -> host.herald().tell(listener -> listener.groupLeft(name, number)));
+    }
+
+    /** The catalog has executed a command of this life, and so all that an earlier life has acted upon. */
+    void onCurrent() {
+        follow();
+        Set<Integer> kept = all().stream().map(group -> group.own().number()).collect(Collectors.toSet());
+        for (int number : host.journal().numbers()) {
+            if (!kept.contains(number)) {
+                host.storage().delete(number, () -> {});
+            }
+        }
+        isCurrent = true;
+        host.catalog().groups().stream().filter(GroupEntry::ending).forEach(entry -> follow(entry.id()));
+        follow();
+    }
+}

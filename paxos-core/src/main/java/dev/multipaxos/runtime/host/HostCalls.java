@@ -1,0 +1,311 @@
+package dev.multipaxos.runtime.host;
+
+import dev.multipaxos.Consistency;
+import dev.multipaxos.Freshness;
+import dev.multipaxos.GroupType;
+import dev.multipaxos.PaxosException;
+import dev.multipaxos.StateMachine;
+import dev.multipaxos.runtime.execution.CallFuture;
+import dev.multipaxos.runtime.host.catalog.Catalog;
+import dev.multipaxos.runtime.loop.Ending;
+import dev.multipaxos.runtime.loop.NodeThread;
+import dev.multipaxos.wire.CatalogCommand;
+import dev.multipaxos.wire.CatalogCommand.Answer;
+import dev.multipaxos.wire.GroupEntry;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What the application asks of a host: changes of the catalog, and calls of groups that are not open yet. Nothing waits, and futures
+ * are completed on threads for callbacks. Thread-safe.
+ */
+public final class HostCalls {
+
+    /** So long a call waits for groups to move. They go on moving afterwards. */
+    private static final Duration MOVE_DEADLINE = Duration.ofHours(1);
+
+    private static final int REPLICAS = 3;
+    private static final int RETRY_HEARTBEATS = 4;
+
+    private final HostLoop loop;
+    private final HostParts host;
+    private final Catalog catalog;
+    private final BooleanSupplier isExecuting;
+
+    HostCalls(HostLoop loop) {
+        this.loop = loop;
+        this.host = loop.parts();
+        this.catalog = host.catalog();
+        this.isExecuting = () -> NodeThread.isDoing(host.crews().apply());
+    }
+
+    /** As {@link dev.multipaxos.PaxosHost#create}; with 0 replicas three, or all hosts if these are fewer. */
+    public CompletableFuture<Integer> create(GroupType<?, ?, ?> type, String name, int replicas) {
+        int count = replicas > 0 ? replicas : Math.min(REPLICAS, hosts().size());
+        return told(() -> ask(() -> new CatalogCommand.Create(type.name(), name, count, heard())));
+    }
+
+    /** As {@link dev.multipaxos.PaxosHost#remove}. */
+    public CompletableFuture<Integer> remove(String name, boolean force) {
+        return told(
+                () -> ask(() -> new CatalogCommand.Remove(name, force))
+                        .thenCompose(
+                                id -> until(
+                                        id,
+                                        () -> catalog.group(id) == null,
+                                        host.timing().callDeadline(),
+                                        () -> "group \"" + name
+                                                + "\" is being removed, and its name is free when most of its hosts have heard that. If they are lost for good, use forceRemove")));
+    }
+
+    /** As {@link dev.multipaxos.PaxosGroup#move}. */
+    public CompletableFuture<Integer> move(String name, int from, int to) {
+        return told(() -> ask(() -> new CatalogCommand.Move(name, from, to))
+                .thenCompose(id -> until(
+                        id,
+                        () -> !isMoving(id),
+                        MOVE_DEADLINE,
+                        () -> "group \"" + name + "\" is still moving: it needs a majority of its hosts, and host "
+                                + to)));
+    }
+
+    private boolean isMoving(int id) {
+        GroupEntry entry = catalog.group(id);
+        return entry != null && entry.isMoving();
+    }
+
+    /** As {@link dev.multipaxos.PaxosGroup#prefer}. */
+    public CompletableFuture<Integer> prefer(String name, int leader) {
+        return told(() -> ask(() -> new CatalogCommand.Prefer(name, leader)));
+    }
+
+    /** As {@link dev.multipaxos.PaxosHost#retire}. */
+    public CompletableFuture<Integer> retire(int id) {
+        return told(() -> current(host.timing().callDeadline())
+                .thenCompose(ignored -> catalog.host(id) != null || hosts().contains(id)
+                        ? ask(() -> new CatalogCommand.Retire(id, heard()))
+                        : CompletableFuture.failedFuture(new PaxosException.NotExecuted(
+                                "there is no host " + id + "; the hosts are " + hosts())))
+                .thenCompose(moves -> until(
+                        moves,
+                        () -> isGone(id),
+                        MOVE_DEADLINE,
+                        () -> catalog.leaving(id) + " groups have yet to leave host " + id
+                                + ": each needs a majority of its hosts, and its new one")));
+    }
+
+    /** A host that retires itself may be told by the others that it was removed, before it has read that. */
+    private boolean isGone(int id) {
+        Ending why = loop.ending();
+        return host.catalogNode().replica().register().isRemoved(id)
+                || (id == host.self()
+                        && why != null
+                        && why.cause() instanceof PaxosException.StorageRefused refused
+                        && refused.reason() == PaxosException.StorageRefused.Reason.REMOVED);
+    }
+
+    /** As {@link dev.multipaxos.PaxosHost#spread}. */
+    public CompletableFuture<Integer> spread() {
+        return told(
+                () -> current(host.timing().callDeadline())
+                        .thenCompose(ignored -> ask(() -> new CatalogCommand.Spread(heard())))
+                        .thenCompose(
+                                moves -> until(
+                                        moves,
+                                        () -> catalog.moves() == 0,
+                                        MOVE_DEADLINE,
+                                        () -> catalog.moves()
+                                                + " moves are still under way: each needs a majority of its group's hosts, and the new one")));
+    }
+
+    private List<Integer> hosts() {
+        return host.catalogNode().calls().status().membership().members();
+    }
+
+    private List<Integer> heard() {
+        Set<Integer> heard = host.catalogNode().gate().connected();
+        heard.removeIf(id -> catalog.host(id) != null
+                && !loop.peers().inTouch().contains(id)); // one that joins may have sent no beat yet
+        heard.add(host.self());
+        return List.copyOf(heard);
+    }
+
+    // ---- calls of a group
+
+    /** {@return the group of this name and type on this host, in whatever state; null if there is none} */
+    @SuppressWarnings("unchecked") // a host has one type of each name
+    public <S extends StateMachine<C, R>, C, R> @Nullable HostedGroup<S, C, R> find(
+            GroupType<S, C, R> type, String name) {
+        GroupEntry entry = catalog.group(name);
+        return entry == null || !entry.type().equals(type.name())
+                ? null
+                : (HostedGroup<S, C, R>) loop.groups().get(entry.id());
+    }
+
+    /**
+     * Makes a call of a group as soon as it runs here. It may have been created a moment ago, on another host.
+     *
+     * @param call is given the group, and what is left of the deadline
+     */
+    public <S extends StateMachine<C, R>, C, R, T> CompletableFuture<T> whenOpen(
+            GroupType<S, C, R> type,
+            String name,
+            Duration deadline,
+            BiFunction<HostedGroup.Open<S, C, R>, Duration, CompletableFuture<T>> call) {
+        if (deadline.isNegative() || deadline.isZero()) {
+            throw new IllegalArgumentException("the deadline must be positive but is " + deadline);
+        }
+        long deadlineNanos = deadlineNanos(deadline);
+        BooleanSupplier isDecided = () -> {
+            HostedGroup<S, C, R> group = find(type, name);
+            return !isPlacedHere(type, name) || (group != null && (group.running() != null || group.failure() != null));
+        };
+        return told(() -> (isPlacedHere(type, name) ? CompletableFuture.completedFuture(true) : current(deadline))
+                .thenCompose(ignored -> await(isDecided, deadlineNanos))
+                .thenComposeAsync(
+                        ignored -> call.apply(
+                                open(type, name),
+                                Duration.ofNanos(
+                                        Math.max(1, deadlineNanos - host.time().nanoTime()))),
+                        host.callbacks()::execute));
+    }
+
+    private boolean isPlacedHere(GroupType<?, ?, ?> type, String name) {
+        GroupEntry entry = catalog.group(name);
+        return entry != null && !entry.ending() && entry.type().equals(type.name()) && entry.on(host.self()) != null;
+    }
+
+    private <S extends StateMachine<C, R>, C, R> HostedGroup.Open<S, C, R> open(GroupType<S, C, R> type, String name) {
+        HostedGroup<S, C, R> group = find(type, name);
+        HostedGroup.Open<S, C, R> open = group == null ? null : group.running();
+        Throwable failure = group == null ? null : group.failure();
+        if (open != null) {
+            return open;
+        } else if (failure != null) {
+            throw new PaxosException.NodeStopped(
+                    "group \"" + name + "\" has stopped on host " + host.self() + ": "
+                            + Objects.requireNonNullElse(failure.getMessage(), failure)
+                            + "; nothing was executed for this call",
+                    failure,
+                    false);
+        } else if (isPlacedHere(type, name)) {
+            throw new PaxosException.Unavailable("the deadline passed before group \"" + name + "\" was open on host "
+                    + host.self() + "; a group that is new here waits for a majority of all hosts");
+        }
+        throw notHere(type, name);
+    }
+
+    /** {@return what is said of a group that the catalog does not place here} */
+    public PaxosException.NotHere notHere(GroupType<?, ?, ?> type, String name) {
+        GroupEntry entry = catalog.group(name);
+        if (entry == null || entry.ending()) {
+            return new PaxosException.NotHere("there is no group \"" + name + "\": create it first", List.of());
+        } else if (!entry.type().equals(type.name())) {
+            return new PaxosException.NotHere(
+                    "group \"" + name + "\" is of type \"" + entry.type() + "\", and not of " + type, List.of());
+        }
+        return new PaxosException.NotHere(
+                "group \"" + name + "\" runs on hosts " + entry.hosts() + ", and this is host " + host.self(),
+                entry.hosts());
+    }
+
+    // ---- steps
+
+    /** Ends when the catalog here has all that was acknowledged anywhere before. */
+    private CompletableFuture<Boolean> current(Duration deadline) {
+        return host.catalogNode()
+                .calls()
+                .read(Freshness.of(Consistency.LINEARIZABLE), at -> true, deadline)
+                .exceptionallyCompose(this::explained);
+    }
+
+    private <T> CompletableFuture<T> explained(Throwable failure) {
+        if (failure instanceof PaxosException.Unavailable) {
+            throw new PaxosException.Unavailable(
+                    "the catalog did not answer in time, and nothing was done. It needs most of hosts " + hosts()
+                            + ", at the first start all of them; host " + host.self() + " is in touch with "
+                            + loop.peers().inTouch());
+        }
+        return CompletableFuture.failedFuture(failure);
+    }
+
+    private CompletableFuture<Integer> ask(Supplier<CatalogCommand> command) {
+        return ask(command, deadlineNanos(host.timing().callDeadline()));
+    }
+
+    /** Asks again while the refusal may pass: hosts that have just started are not in the catalog yet. */
+    private CompletableFuture<Integer> ask(Supplier<CatalogCommand> command, long deadlineNanos) {
+        CompletableFuture<Answer> asked = host.catalogNode()
+                .calls()
+                .propose(command.get(), host.timing().callDeadline())
+                .exceptionallyCompose(this::explained);
+        return asked.thenCompose(answer -> {
+            long againNanos = host.time().nanoTime()
+                    + RETRY_HEARTBEATS * host.timing().heartbeat().toNanos();
+            if (answer.refusal().isEmpty()) {
+                return CompletableFuture.completedFuture(answer.number());
+            } else if (!answer.passing() || deadlineNanos - againNanos <= 0) {
+                throw new PaxosException.NotExecuted(answer.refusal());
+            }
+            return await(() -> false, againNanos).thenCompose(ignored -> ask(command, deadlineNanos));
+        });
+    }
+
+    private CompletableFuture<Integer> until(
+            int result, BooleanSupplier isDone, Duration deadline, Supplier<String> otherwise) {
+        return await(isDone, deadlineNanos(deadline)).handle((done, failure) -> {
+            if (failure != null) {
+                throw Objects.requireNonNull(loop.ending(), "nothing else ends a wait")
+                        .exception(true);
+            } else if (!done) {
+                throw new PaxosException.OutcomeUnknown(otherwise.get());
+            }
+            return result;
+        });
+    }
+
+    /** {@return whether it became true before the deadline} */
+    private CompletableFuture<Boolean> await(BooleanSupplier isTrue, long deadlineNanos) {
+        CompletableFuture<Boolean> over = new CompletableFuture<>();
+        loop.waits().add(isTrue, deadlineNanos, why -> {
+            if (why == null) {
+                over.complete(isTrue.getAsBoolean());
+            } else {
+                over.completeExceptionally(why.exception(false));
+            }
+        });
+        return over;
+    }
+
+    private long deadlineNanos(Duration deadline) {
+        return host.time().nanoTime() + (deadline.toDays() > 0 ? Duration.ofDays(1) : deadline).toNanos();
+    }
+
+    /** Takes room for a call, and keeps what the application chains to it away from the threads that end its steps. */
+    private <T> CompletableFuture<T> told(Supplier<CompletableFuture<T>> steps) {
+        if (!host.room().enter(1, 0)) {
+            return CompletableFuture.failedFuture(
+                    new PaxosException.Overloaded("host " + host.self() + " takes no more calls: " + host.room()
+                            + " (Limits.pendingCalls); the call was not taken, try again later"));
+        }
+        CompletableFuture<T> future = new CallFuture<>(isExecuting);
+        CompletableFuture<?> unused = CompletableFuture.completedFuture(steps)
+                .thenCompose(Supplier::get)
+                .whenComplete((result, failure) -> host.callbacks().execute(() -> {
+                    host.room().leave(1, 0);
+                    if (failure == null) {
+                        future.complete(result);
+                    } else {
+                        future.completeExceptionally(Objects.requireNonNullElse(failure.getCause(), failure));
+                    }
+                }));
+        return future;
+    }
+}

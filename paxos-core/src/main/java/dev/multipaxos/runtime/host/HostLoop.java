@@ -1,0 +1,335 @@
+package dev.multipaxos.runtime.host;
+
+import dev.multipaxos.PaxosException;
+import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.runtime.Hosting;
+import dev.multipaxos.runtime.Turns;
+import dev.multipaxos.runtime.execution.ReplacedJar;
+import dev.multipaxos.runtime.loop.Ending;
+import dev.multipaxos.runtime.loop.Mail;
+import dev.multipaxos.runtime.loop.Meters;
+import dev.multipaxos.runtime.loop.NodeLog;
+import dev.multipaxos.runtime.loop.StampClock;
+import dev.multipaxos.spi.DiskSpace;
+import dev.multipaxos.wire.Beat;
+import dev.multipaxos.wire.Beat.Claim;
+import dev.multipaxos.wire.Envelope;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The one thread that owns the protocol of all groups. A turn takes the mail, gives a turn to each group that has something new, and
+ * pushes for all of them together: one hand-over to the disk, one to the state machines, one flush to the network.
+ */
+final class HostLoop implements Turns, Hosting.Host {
+
+    private static final Logger LOG = LoggerFactory.getLogger(HostLoop.class);
+
+    /** After so many groups the disk and the others get what there is, and beats that are due go out. */
+    private static final int GROUPS_AT_ONCE = 256;
+
+    private static final long SECOND_NANOS = 1_000_000_000;
+
+    /** A disk counts as hanging when a write has lasted so many times T, as with a single node. */
+    private static final int HANG_ELECTIONS = 8;
+
+    private final HostParts parts;
+    private final Peers peers;
+    private final Wheel wheel;
+    private final Groups groups;
+    private final CatalogDuties catalog;
+    private final Balance balance;
+    private final Waits waits = new Waits();
+    private final Meters forces;
+    private final long tickNanos;
+    private final long heartbeatNanos;
+    private final Queue<HostedGroup<?, ?, ?>> rung = new ConcurrentLinkedQueue<>();
+    private final List<HostedGroup<?, ?, ?>> turning = new ArrayList<>();
+    private final List<Runnable> afterPush = new ArrayList<>();
+    private final AtomicReference<@Nullable Ending> ending = new AtomicReference<>();
+    private volatile @Nullable Thread thread;
+    private volatile long runningNanos;
+    private long nowNanos;
+    private long tickedNanos;
+    private long beatNanos;
+    private long balancedNanos;
+    private long visitNanos; // the time between two visits of a group
+    private long wokenEpoch;
+    private long backlogBytes;
+    private DiskSpace.Level room = DiskSpace.Level.PLENTY;
+
+    HostLoop(HostParts parts) {
+        this.parts = parts;
+        this.tickNanos = parts.timing().tick().toNanos();
+        this.heartbeatNanos = tickNanos * parts.timing().heartbeatTicks();
+        this.visitNanos = heartbeatNanos;
+        this.nowNanos = parts.time().nanoTime();
+        this.tickedNanos = nowNanos;
+        this.beatNanos = nowNanos - heartbeatNanos;
+        this.balancedNanos = nowNanos;
+        this.forces = new Meters(parts.self(), parts.time());
+        this.peers = new Peers(parts);
+        this.wheel = new Wheel(parts.time(), parts.timing());
+        this.groups = new Groups(this, parts);
+        this.catalog = new CatalogDuties(this, parts);
+        this.balance = new Balance(parts, peers);
+    }
+
+    @Override
+    public boolean step() {
+        turn();
+        parts.mailbox().await(nextTickNanos() - parts.time().nanoTime());
+        return !isStopping();
+    }
+
+    long nextTickNanos() {
+        return tickedNanos + tickNanos;
+    }
+
+    @Override
+    public void turn() {
+        if (thread == null) {
+            thread = Thread.currentThread();
+        }
+        try {
+            readClock();
+            parts.mailbox().heed();
+            for (Mail<? super HostLoop> mail : parts.mailbox().drain()) {
+                mail.deliverTo(this);
+            }
+            long due = (nowNanos - tickedNanos) / tickNanos;
+            tickedNanos += due * tickNanos;
+            beatIfDue();
+            catalog.turn(due > 0);
+            turnGroups();
+            if (due > 0) {
+                tick(due);
+            }
+            push();
+        } finally {
+            NodeLog.speakFor(null);
+        }
+    }
+
+    /** A host that has slept for long has heard no client meanwhile, so that time does not count for sessions. */
+    private void readClock() {
+        long now = parts.time().nanoTime();
+        long running = runningNanos + Math.min(now - nowNanos, TimeUnit.MILLISECONDS.toNanos(StampClock.NEAR_MILLIS));
+        runningNanos = running;
+        nowNanos = now;
+    }
+
+    private void turnGroups() {
+        for (HostedGroup<?, ?, ?> next = rung.poll(); next != null; next = rung.poll()) {
+            turning.add(next);
+        }
+        for (int i = 0; i < turning.size(); i++) {
+            turning.get(i).turn();
+            if ((i + 1) % GROUPS_AT_ONCE == 0) {
+                readClock();
+                beatIfDue();
+                push();
+            }
+        }
+        turning.clear();
+    }
+
+    private void beatIfDue() {
+        if (nowNanos - beatNanos < heartbeatNanos - tickNanos / 2) {
+            return;
+        }
+        beatNanos = nowNanos;
+        visitNanos = heartbeatNanos * peers.lagBeats();
+        DiskSpace space = parts.journal().space();
+        peers.beat(
+                balance.load(),
+                !space.isFull()
+                        && writingNanos()
+                                < HANG_ELECTIONS * parts.timing().election().toNanos());
+        catalog.look();
+        if (space.level() != room) {
+            room = space.level();
+            groups.all().forEach(HostedGroup::lookAtRoom);
+        }
+    }
+
+    /** A host that was slow itself must not take the others for silent before it has read what they have sent. */
+    private void tick(long due) {
+        peers.pass((int) Math.min(due, parts.timing().heartbeatTicks()));
+        if (wokenEpoch != peers.epoch()) {
+            wokenEpoch = peers.epoch();
+            groups.all().forEach(HostedGroup::onHostsChanged);
+        }
+        wheel.turn(nowNanos, visitNanos);
+        if (nowNanos - balancedNanos >= SECOND_NANOS) {
+            balancedNanos = nowNanos;
+            balance.look(groups.all(), nowNanos);
+        }
+        waits.look(nowNanos);
+    }
+
+    private void push() {
+        parts.transport().push();
+        parts.writers().push();
+        parts.crews().push();
+        afterPush.forEach(Runnable::run);
+        afterPush.clear();
+    }
+
+    // ---- mail
+
+    void onBeat(int from, Beat beat) {
+        peers.onBeat(from, beat, this::onClaim);
+    }
+
+    private void onClaim(Claim claim) {
+        HostedGroup<?, ?, ?> group = groups.get(claim.group());
+        if (group != null) {
+            group.onClaim(claim);
+        }
+    }
+
+    /** Nothing of a host counts before the catalog's node has admitted a beat of it. */
+    void onFrame(int from, Envelope address, Bytes frame) {
+        HostedGroup<?, ?, ?> group = groups.get(address.group());
+        if (group != null && peers.get(from).said().life() != 0) {
+            group.onFrame(from, address, frame);
+        }
+    }
+
+    // ---- for its groups
+
+    /** Gives a group a turn in the next one of the loop. Any thread. */
+    void enqueue(HostedGroup<?, ?, ?> group) {
+        rung.add(group);
+    }
+
+    /** Runs something when what was said until now has been handed over. */
+    void afterPush(Runnable then) {
+        afterPush.add(then);
+    }
+
+    void addBacklog(long bytes) {
+        backlogBytes += bytes;
+    }
+
+    /** {@return how many bytes of executed slots a group may keep in memory for members that lag} */
+    long retainedBytesEach() {
+        return parts.limits().retainedBytes() / (wheel.awake() + 1);
+    }
+
+    /** One group alone stops at twice what may be in flight, so it cannot hold up the others. */
+    @Override
+    public boolean isBehind() {
+        return backlogBytes > 4 * parts.limits().inFlightBytes();
+    }
+
+    @Override
+    public long writingNanos() {
+        return parts.storage().writingNanos();
+    }
+
+    @Override
+    public long runningMillis() {
+        return runningNanos / 1_000_000;
+    }
+
+    @Override
+    public Meters forces() {
+        return forces;
+    }
+
+    long nowNanos() {
+        return nowNanos;
+    }
+
+    HostParts parts() {
+        return parts;
+    }
+
+    Peers peers() {
+        return peers;
+    }
+
+    Wheel wheel() {
+        return wheel;
+    }
+
+    Groups groups() {
+        return groups;
+    }
+
+    CatalogDuties catalog() {
+        return catalog;
+    }
+
+    Waits waits() {
+        return waits;
+    }
+
+    // ---- the end
+
+    /** Ends the loop after this turn; the first cause counts, and null is none. Any thread. */
+    void stop(@Nullable Throwable cause) {
+        if (ending.compareAndSet(null, new Ending(parts.self(), cause)) && cause != null) {
+            if (cause instanceof PaxosException.StorageRefused) {
+                LOG.error(
+                        "host {} stops: it was started with {}. {}",
+                        parts.self(),
+                        parts.settings().storage(),
+                        cause.getMessage());
+            } else {
+                LOG.error("host {} stops: {}", parts.self(), ReplacedJar.reason(cause), cause);
+            }
+        }
+        parts.mailbox().poke();
+    }
+
+    /** {@return why the host does not run any more; null while it does. Any thread} */
+    @Nullable
+    Ending ending() {
+        return ending.get();
+    }
+
+    @Override
+    public boolean isStopping() {
+        return ending.get() != null;
+    }
+
+    boolean isOnThread() {
+        return Thread.currentThread() == thread;
+    }
+
+    @Override
+    public void ended() {
+        Ending why = Objects.requireNonNull(ending.get(), "the loop ends for a reason");
+        Throwable cause = why.cause();
+        try {
+            parts.mailbox().close();
+            groups.all().forEach(group -> group.stop(cause));
+            catalog.stop(cause);
+            waits.failAll(why, nowNanos);
+            parts.transport().close();
+        } catch (RuntimeException e) {
+            LOG.error("host {}: the transport could not be closed", parts.self(), e);
+        } finally {
+            parts.writers().finish();
+            parts.crews().all().forEach(Crew::finish);
+        }
+        parts.callbacks().execute(() -> {
+            if (cause != null) {
+                parts.herald().tell(listener -> listener.stopped(cause));
+            }
+            parts.herald().finish();
+            parts.callbacks().finish();
+        });
+    }
+}

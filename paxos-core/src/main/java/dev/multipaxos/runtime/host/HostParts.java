@@ -1,0 +1,42 @@
+package dev.multipaxos.runtime.host;
+
+import dev.multipaxos.Limits;
+import dev.multipaxos.Timing;
+import dev.multipaxos.runtime.HostedNode;
+import dev.multipaxos.runtime.calls.Callbacks;
+import dev.multipaxos.runtime.host.catalog.Catalog;
+import dev.multipaxos.runtime.host.journal.SharedJournal;
+import dev.multipaxos.runtime.host.journal.StorageJob;
+import dev.multipaxos.runtime.journal.JournalJob;
+import dev.multipaxos.runtime.loop.Handover;
+import dev.multipaxos.runtime.loop.Mailbox;
+import dev.multipaxos.runtime.loop.Room;
+import dev.multipaxos.runtime.loop.TimeSource;
+import dev.multipaxos.wire.CatalogCommand;
+import dev.multipaxos.wire.CatalogCommand.Answer;
+
+/** What the parts of a host work with. {@code limits} are those of the settings, or larger ones of the hosts that it has joined. */
+record HostParts(
+        HostSettings settings,
+        Limits limits,
+        TimeSource time,
+        Mailbox<HostLoop> mailbox,
+        HostTransport transport,
+        SharedJournal journal,
+        Handover<JournalJob> writers,
+        StorageJob storage,
+        Crews crews,
+        Catalog catalog,
+        HostedNode<CatalogCommand, Answer> catalogNode,
+        Room room,
+        Callbacks callbacks,
+        HostHerald herald) {
+
+    int self() {
+        return catalogNode.identity().node();
+    }
+
+    Timing timing() {
+        return settings.timing();
+    }
+}

@@ -1,0 +1,307 @@
+package dev.multipaxos.runtime.host;
+
+import dev.multipaxos.GroupStatus;
+import dev.multipaxos.GroupType;
+import dev.multipaxos.HostStatus;
+import dev.multipaxos.Limits;
+import dev.multipaxos.NodeListener;
+import dev.multipaxos.NodeStatus;
+import dev.multipaxos.PaxosException;
+import dev.multipaxos.runtime.HostedLoop;
+import dev.multipaxos.runtime.HostedNode;
+import dev.multipaxos.runtime.NodeThreads;
+import dev.multipaxos.runtime.Wiring;
+import dev.multipaxos.runtime.calls.Callbacks;
+import dev.multipaxos.runtime.host.catalog.Catalog;
+import dev.multipaxos.runtime.host.catalog.CatalogMachine;
+import dev.multipaxos.runtime.host.journal.SharedJournal;
+import dev.multipaxos.runtime.host.journal.StorageJob;
+import dev.multipaxos.runtime.journal.JournalJob;
+import dev.multipaxos.runtime.loop.Ending;
+import dev.multipaxos.runtime.loop.Handover;
+import dev.multipaxos.runtime.loop.Job;
+import dev.multipaxos.runtime.loop.Mailbox;
+import dev.multipaxos.runtime.loop.Meters;
+import dev.multipaxos.runtime.loop.NodeSettings;
+import dev.multipaxos.runtime.loop.NodeThread;
+import dev.multipaxos.runtime.loop.Room;
+import dev.multipaxos.runtime.loop.TimeSource;
+import dev.multipaxos.runtime.snapshot.Throttle;
+import dev.multipaxos.spi.Transport;
+import dev.multipaxos.wire.CatalogCommand;
+import dev.multipaxos.wire.CatalogCommand.Answer;
+import dev.multipaxos.wire.FoundingRecord;
+import dev.multipaxos.wire.HostEntry;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * A running host: puts it together, and sees to its end. {@link #start} gives it threads; after {@link #open} its owner takes each step
+ * itself, as a simulation does. Thread-safe, but for those steps.
+ */
+public final class HostRuntime {
+
+    private static final Logger LOG = LoggerFactory.getLogger(HostRuntime.class);
+
+    private final HostParts parts;
+    private final HostLoop loop;
+    private final HostCalls calls;
+    private final NodeThreads threads;
+    private final AtomicBoolean closing = new AtomicBoolean(); // by a thread that was made for it
+    private boolean released; // guarded by this
+
+    private HostRuntime(HostParts parts) {
+        this.parts = parts;
+        this.loop = new HostLoop(parts);
+        this.calls = new HostCalls(loop);
+        this.threads = new NodeThreads(parts.self(), parts.settings().loader());
+        loop.groups().follow();
+    }
+
+    /**
+     * Starts a host with its threads. An interrupt of the calling thread that came before waits until it is done.
+     *
+     * @throws PaxosException.StartFailed if it cannot; everything was released
+     */
+    public static HostRuntime start(HostSettings settings) {
+        boolean interrupted = Thread.interrupted(); // it would close the files
+        try {
+            HostRuntime host = open(settings, TimeSource.SYSTEM);
+            host.run();
+            return host;
+        } catch (IOException | RuntimeException e) {
+            throw new PaxosException.StartFailed(
+                    (settings.host() == 0 ? "the host" : "host " + settings.host()) + " cannot start: "
+                            + Objects.requireNonNullElse(e.getMessage(), e.toString()),
+                    e);
+        } finally {
+            if (interrupted) {
+                Thread.currentThread().interrupt();
+            }
+        }
+    }
+
+    /**
+     * Reads the journal and starts the transport.
+     *
+     * @return a host that does nothing until it is stepped
+     * @throws IOException if the storage or the address cannot be had; everything was released
+     */
+    public static HostRuntime open(HostSettings settings, TimeSource time) throws IOException {
+        Mailbox<HostLoop> mailbox = new Mailbox<>(settings.limits().arrivingBytes());
+        HostTransport transport = new HostTransport(settings.transport(), mailbox);
+        HostParts parts = null;
+        try {
+            parts = assemble(settings, time, mailbox, transport);
+            HostRuntime host = new HostRuntime(parts);
+            parts.catalogNode().listen();
+            LOG.info("host {} has {} groups", parts.self(), host.groups().size());
+            return host;
+        } catch (IOException | RuntimeException | Error e) {
+            transport.close();
+            if (parts != null) {
+                settings.storage().close();
+            }
+            throw e;
+        }
+    }
+
+    private static HostParts assemble(
+            HostSettings settings, TimeSource time, Mailbox<HostLoop> mailbox, HostTransport transport)
+            throws IOException {
+        Handover<JournalJob> writers = new Handover<>();
+        Throttle throttle = new Throttle(settings.retention().transferBytesPerSecond(), time.nanoTime());
+        SharedJournal journal =
+                new SharedJournal(settings.storage(), settings.limits().memoryBytes(), throttle, writers::ring);
+        Catalog catalog = new Catalog();
+        NodeSettings<CatalogCommand, Answer> told = HostedNode.complete(new NodeSettings<>(
+                settings.host(),
+                FoundingRecord.CATALOG,
+                settings.membership(),
+                settings.bind(),
+                journal.forCatalog(),
+                transport,
+                settings.timing(),
+                settings.limits(),
+                settings.nodeRetention(),
+                settings.version(),
+                false,
+                false,
+                new NodeListener() {},
+                new CatalogMachine(catalog),
+                CatalogMachine.COMMANDS,
+                CatalogMachine.ANSWERS,
+                settings.joining(),
+                0));
+        if (told.node() > HostEntry.ID_MAX) {
+            throw new IOException("the next id is " + told.node() + ", and " + HostEntry.ID_MAX
+                    + " is the highest: name one that was never used, with join(new Member(id, address), …)");
+        }
+        HostedNode<CatalogCommand, Answer> node = HostedNode.open(told, new Wiring() {
+            @Override
+            public TimeSource time() {
+                return time;
+            }
+        });
+        Limits limits = told.limits();
+        Crews crews = new Crews();
+        StorageJob storage = new StorageJob(
+                journal,
+                writers,
+                settings.retention(),
+                () -> mailbox.add(loop -> loop.catalog().onSweep()),
+                time);
+        return new HostParts(
+                settings,
+                limits,
+                time,
+                mailbox,
+                transport,
+                journal,
+                writers,
+                storage,
+                crews,
+                catalog,
+                node,
+                new Room(limits.pendingCalls(), limits.pendingBytes()),
+                new Callbacks(crews.apply(), crews.smallSnapshots()),
+                new HostHerald(told.node(), settings.listener(), time));
+    }
+
+    private void run() {
+        parts.callbacks().begin(threads.forCallbacks("callbacks"));
+        parts.herald().begin(threads.forCallbacks("listener"));
+        Transport.Host sockets = parts.transport().host();
+        Job turns = sockets == null
+                ? loop
+                : new HostedLoop(
+                        loop, parts.mailbox(), sockets, parts.timing().tick().toNanos());
+        List<Thread> all = new ArrayList<>();
+        all.add(new NodeThread("paxos-" + parts.self() + "-loop", turns, loop::stop));
+        all.add(new NodeThread("paxos-" + parts.self() + "-storage", parts.storage(), loop::stop));
+        all.addAll(parts.crews().threads(parts.self(), loop::stop));
+        try {
+            threads.run(all);
+        } catch (RuntimeException | Error e) {
+            close();
+            parts.transport().close();
+            throw e;
+        }
+    }
+
+    // ---- for the application
+
+    public HostCalls calls() {
+        return calls;
+    }
+
+    public Catalog catalog() {
+        return parts.catalog();
+    }
+
+    /** {@return the groups on this host, in no order} */
+    public Collection<HostedGroup<?, ?, ?>> groups() {
+        return loop.groups().all();
+    }
+
+    /** {@return the catalog's node, which has the host's identity, connections and disk} */
+    public HostedNode<?, ?> catalogNode() {
+        return parts.catalogNode();
+    }
+
+    /** {@return who measures the groups of a type that this host knows} */
+    public Meters meters(GroupType<?, ?, ?> type) {
+        return Objects.requireNonNull(loop.groups().type(type.name()), "it was checked")
+                .meters();
+    }
+
+    public HostStatus status() {
+        NodeStatus node = parts.catalogNode().calls().status();
+        Ending why = loop.ending();
+        List<GroupStatus> all = groups().stream().map(HostedGroup::status).toList();
+        return new HostStatus(
+                parts.self(),
+                node.membership().members(),
+                loop.peers().inTouch(),
+                node.leader(),
+                all.size(),
+                count(all, group -> group.leader() == parts.self()),
+                count(all, group -> group.state() == GroupStatus.State.RESTING),
+                count(all, group -> group.state() == GroupStatus.State.OPENING),
+                count(all, group -> group.state() == GroupStatus.State.STOPPED),
+                count(all, GroupStatus::moving),
+                count(all, group -> !group.leaderless().isZero()),
+                all.stream()
+                        .map(GroupStatus::leaderless)
+                        .max(Comparator.naturalOrder())
+                        .orElse(Duration.ZERO),
+                all.stream()
+                        .filter(group -> group.executing().toSeconds() > 0)
+                        .map(GroupStatus::name)
+                        .sorted()
+                        .toList(),
+                parts.room().count(),
+                parts.journal().space(),
+                why == null,
+                why == null ? null : why.cause());
+    }
+
+    private static int count(List<GroupStatus> all, Predicate<GroupStatus> which) {
+        return (int) all.stream().filter(which).count();
+    }
+
+    /** As {@link dev.multipaxos.PaxosHost#close}. A thread that has a part in the end cannot wait for it: there another one does. */
+    public void close() {
+        loop.stop(null);
+        if (!threads.isJob() && !loop.isOnThread()) {
+            threads.release(threads.awaitEnd(), this::release);
+        } else if (!closing.getAndSet(true)) {
+            threads.forCallbacks("close").newThread(this::close).start();
+        }
+    }
+
+    private synchronized void release() {
+        if (!released) {
+            released = true;
+            parts.settings().storage().close();
+            LOG.info("host {} is closed", parts.self());
+        }
+    }
+
+    // ---- steps of a host without threads. Whatever one throws has stopped it for good; a crash is to forget it.
+
+    /** {@return whether something has arrived for a turn of the loop} */
+    public boolean hasMail() {
+        return parts.mailbox().hasMail();
+    }
+
+    /** {@return when a turn is due though nothing has arrived} */
+    public long nextTickNanos() {
+        return loop.nextTickNanos();
+    }
+
+    /** A turn of the loop. {@return what has stopped the host; null if it runs} */
+    public @Nullable Throwable turn() {
+        loop.turn();
+        Ending why = loop.ending();
+        return why == null ? null : why.cause();
+    }
+
+    public StorageJob storage() {
+        return parts.storage();
+    }
+
+    public List<Crew> crews() {
+        return parts.crews().all();
+    }
+}

@@ -1,0 +1,433 @@
+package dev.multipaxos.runtime.host;
+
+import dev.multipaxos.GroupStatus;
+import dev.multipaxos.Limits;
+import dev.multipaxos.PaxosException;
+import dev.multipaxos.StateMachine;
+import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.core.Input;
+import dev.multipaxos.core.Replica;
+import dev.multipaxos.runtime.HostedNode;
+import dev.multipaxos.runtime.host.journal.GroupStorage;
+import dev.multipaxos.runtime.loop.NodeLog;
+import dev.multipaxos.runtime.loop.PartOfRoom;
+import dev.multipaxos.spi.SnapshotStore;
+import dev.multipaxos.spi.StorageException;
+import dev.multipaxos.wire.Beat.Claim;
+import dev.multipaxos.wire.CatalogCommand;
+import dev.multipaxos.wire.Envelope;
+import dev.multipaxos.wire.GroupEntry;
+import dev.multipaxos.wire.GroupEntry.Placement;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.event.Level;
+
+/**
+ * One stay of a group on this host, from the moment that the catalog names it: it waits, opens, runs, and stops. Owned by the loop,
+ * but for what says otherwise.
+ *
+ * @param <S> the state machine
+ * @param <C> commands
+ * @param <R> their answers
+ */
+public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Tenant, GroupStorage.Owner {
+
+    private static final Logger LOG = NodeLog.of(HostedGroup.class);
+
+    /** A group that chooses values needs no ticks; it gets some at every so-manieth visit, and its deadlines are looked at. */
+    private static final int BUSY_VISITS = 8;
+
+    /** One group may take this part of the room for calls. */
+    private static final int SHARE = 4;
+
+    /**
+     * What there is once it is open.
+     *
+     * @param machine the state machine
+     * @param node runs it
+     */
+    public record Open<S, C, R>(S machine, HostedNode<C, R> node) {}
+
+    private record Running(HostedNode<?, ?> node, NodeWork work, Vigil vigil, GroupStorage storage) {}
+
+    private final HostLoop loop;
+    private final HostParts host;
+    private final HostedType<S, C, R> type;
+    private final Placement own;
+    private final PartOfRoom room;
+    private final AtomicBoolean rung = new AtomicBoolean();
+    private final Wheel.Place place = new Wheel.Place(this);
+    private final GroupView view;
+    private volatile GroupEntry entry;
+    private volatile @Nullable Open<S, C, R> open;
+    private volatile @Nullable Running running;
+    private volatile boolean isStopped;
+    private volatile @Nullable Throwable failure;
+    private @Nullable Runnable afterSnapshot;
+    private long backlogBytes;
+    private long visitedUpTo;
+    private int busyVisits;
+    private int reported; // the number of the last move of which the catalog was told
+
+    HostedGroup(HostLoop loop, HostedType<S, C, R> type, GroupEntry entry, Placement own) {
+        this.loop = loop;
+        this.host = loop.parts();
+        this.type = type;
+        this.entry = entry;
+        this.own = own;
+        Limits limits = host.limits();
+        this.room = new PartOfRoom(
+                host.room(),
+                entry.name(),
+                Math.max(1, limits.pendingCalls() / SHARE),
+                Math.max(limits.frameBytes(), limits.pendingBytes() / SHARE));
+        this.view = new GroupView(loop.nowNanos());
+    }
+
+    // ---- any thread
+
+    public GroupEntry entry() {
+        return entry;
+    }
+
+    /** {@return its state machine and node; null until it is open, and once it has stopped} */
+    public @Nullable Open<S, C, R> running() {
+        return open;
+    }
+
+    /** {@return what has stopped it; null if nothing has failed} */
+    public @Nullable Throwable failure() {
+        return failure;
+    }
+
+    public GroupStatus status() {
+        Running now = running;
+        long nowNanos = host.time().nanoTime();
+        GroupStatus.State state = isStopped
+                ? GroupStatus.State.STOPPED
+                : now == null
+                        ? GroupStatus.State.OPENING
+                        : place.isAwake() ? GroupStatus.State.AWAKE : GroupStatus.State.RESTING;
+        return view.status(entry, state, nowNanos, now == null ? 0 : now.work().executingNanos(nowNanos), failure);
+    }
+
+    Placement own() {
+        return own;
+    }
+
+    @Override
+    public void ring() {
+        if (enqueue()) {
+            host.mailbox().poke();
+        }
+    }
+
+    private boolean enqueue() {
+        boolean isNews = !rung.get() && rung.compareAndSet(false, true);
+        if (isNews) {
+            loop.enqueue(this);
+        }
+        return isNews;
+    }
+
+    @Override
+    public void failed(Throwable cause) {
+        host.mailbox().add(ignored -> fail(cause));
+    }
+
+    @Override
+    public boolean isLarge() {
+        Running now = running;
+        return now != null && now.storage().snapshots().fileBytes() > 0;
+    }
+
+    @Override
+    public String prefix() {
+        return "group \"" + entry.name() + "\": ";
+    }
+
+    @Override
+    public Level level(Level wanted) {
+        return host.herald().level(wanted);
+    }
+
+    @Override
+    public void prove(SnapshotStore.Reader snapshot) throws StorageException {
+        type.prove(entry.name(), snapshot);
+    }
+
+    @Override
+    public void takeSnapshot(Runnable then) {
+        host.mailbox().add(ignored -> {
+            Running now = running;
+            if (now == null) {
+                then.run();
+            } else {
+                afterSnapshot = then;
+                now.node().snapshots().onDue();
+                enqueue();
+            }
+        });
+    }
+
+    // ---- from the start to the end
+
+    Wheel.Place place() {
+        return place;
+    }
+
+    GroupView view() {
+        return view;
+    }
+
+    boolean isStopped() {
+        return isStopped;
+    }
+
+    /** Has its state machine made and its log executed, on a thread that may run the application's code. */
+    void open() {
+        GroupStorage storage = host.journal().part(own.number());
+        host.crews()
+                .apply()
+                .task(this, () -> {
+                    if (!isStopped) {
+                        S machine = type.make(entry.name(), own.number());
+                        loop.groups().checkUnused(machine, this);
+                        Open<S, C, R> made = new Open<>(machine, type.open(entry, own, machine, storage, room, loop));
+                        storage.opened(this);
+                        host.mailbox().add(ignored -> run(made, storage));
+                    }
+                })
+                .say();
+    }
+
+    private void run(Open<S, C, R> made, GroupStorage storage) {
+        HostedNode<C, R> node = made.node();
+        if (isStopped) {
+            return;
+        }
+        running = new Running(
+                node,
+                new NodeWork(
+                        host, this, node, host.crews().apply(), host.crews().check()),
+                new Vigil(host, loop.peers(), node, entry),
+                storage);
+        visitedUpTo = node.replica().chosenUpTo();
+        view.opened(visitedUpTo, loop.nowNanos());
+        node.wakeBy(this::ring);
+        open = made;
+        lookAtRoom();
+        loop.wheel().hurry(place);
+    }
+
+    /** The catalog says something new of it. */
+    void follow(GroupEntry now) {
+        entry = now;
+        Running run = running;
+        if (run != null) {
+            run.vigil().follow(now);
+            loop.wheel().wake(place);
+        }
+    }
+
+    /** Stops this group alone, unless the process has no memory. A member that was removed has not failed. */
+    private void fail(Throwable cause) {
+        if (cause instanceof OutOfMemoryError error) {
+            throw error;
+        } else if (isStopped) {
+            return;
+        } else if (cause instanceof PaxosException.StorageRefused refused
+                && refused.reason() == PaxosException.StorageRefused.Reason.REMOVED) {
+            stop(null);
+            return;
+        }
+        failure = cause;
+        stop(cause);
+        NodeLog.speakFor(this);
+        LOG.error(
+                "it stops on host {}, and the other groups go on. A restart of the host tries again; move({}, {}) gets it anew from its other hosts",
+                own.host(),
+                own.host(),
+                own.host(),
+                cause);
+        NodeLog.speakFor(null);
+        String name = entry.name();
+        host.herald().tell(listener -> listener.groupStopped(name, cause));
+    }
+
+    /** Ends every call. Nothing leaves it any more. */
+    void stop(@Nullable Throwable cause) {
+        Running run = running;
+        isStopped = true;
+        running = null;
+        open = null;
+        loop.wheel().remove(place);
+        if (run != null) {
+            run.node().stop(cause);
+            run.work().stop();
+            run.vigil().withdraw();
+            run.storage().close();
+            loop.addBacklog(-backlogBytes);
+            view.stopped();
+            snapshotIsOver();
+        }
+        room.close();
+    }
+
+    private void snapshotIsOver() {
+        if (afterSnapshot != null) {
+            loop.afterPush(afterSnapshot);
+            afterSnapshot = null;
+        }
+    }
+
+    // ---- turns
+
+    /** What is for an earlier stay, or from a member of which the catalog here says nothing yet, is dropped: it is sent again. */
+    void onFrame(int fromHost, Envelope address, Bytes frame) {
+        Running run = running;
+        Placement sender = entry.on(fromHost);
+        if (run != null && address.to() == own.member() && sender != null && sender.member() == address.from()) {
+            run.node().gate().onPeer(address.from(), frame);
+            enqueue();
+        }
+    }
+
+    void onClaim(Claim claim) {
+        Running run = running;
+        if (run != null && !place.isAwake() && !run.vigil().agreesWith(claim)) {
+            loop.wheel().hurry(place);
+        }
+    }
+
+    /** A host has come or gone. Those whose leader it was are seen to first. */
+    void onHostsChanged() {
+        int leader = view.leader();
+        if (running == null) {
+            return;
+        } else if (leader == 0
+                || (leader != own.host() && !loop.peers().get(leader).isInTouch())) {
+            loop.wheel().hurry(place);
+        } else {
+            loop.wheel().wake(place);
+        }
+    }
+
+    /** Has the storage thread tell it how much room the disk has. */
+    void lookAtRoom() {
+        Running run = running;
+        if (run != null
+                && run.node().journal().writer().space().level()
+                        != host.journal().space().level()) {
+            host.writers().say(run.node().journal());
+        }
+    }
+
+    /** Has the member on another host lead, if this one does. */
+    void handOver(Placement to) {
+        Running run = running;
+        if (run != null) {
+            // The heir must have been heard lately, which takes a heartbeat that a tick sends.
+            run.node().handle(new Input.HandOver(to.member()));
+            busyVisits = BUSY_VISITS;
+            visit();
+        }
+    }
+
+    /** Lets everything happen that has arrived for it. */
+    void turn() {
+        rung.set(false); // before its mail is taken: who comes later rings again
+        Running run = running;
+        if (run == null) {
+            return;
+        }
+        NodeLog.speakFor(this);
+        try {
+            run.vigil().meet();
+            run.node().turn();
+            afterTurn(run);
+            loop.wheel().wake(place);
+        } catch (RuntimeException | Error e) {
+            fail(e);
+        }
+    }
+
+    private void afterTurn(Running run) {
+        HostedNode<?, ?> node = run.node();
+        run.vigil().claim(false);
+        run.work().afterTurn(loop.nowNanos());
+        view.notice(node.replica(), loop.nowNanos());
+        long backlog = node.backlogBytes();
+        loop.addBacklog(backlog - backlogBytes);
+        backlogBytes = backlog;
+        if (afterSnapshot != null && !node.snapshots().isTaking()) {
+            snapshotIsOver();
+        }
+    }
+
+    /** Lets a heartbeat pass for it, or lays it to rest. {@return whether it got ticks, which make messages} */
+    boolean visit() {
+        Running run = running;
+        if (run == null) {
+            return false;
+        }
+        NodeLog.speakFor(this);
+        try {
+            return visit(run, run.node(), run.node().replica());
+        } catch (RuntimeException | Error e) {
+            fail(e);
+            return false;
+        }
+    }
+
+    private boolean visit(Running run, HostedNode<?, ?> node, Replica replica) {
+        boolean isBusy = replica.chosenUpTo() > visitedUpTo && !entry.isMoving() && replica.leader() != 0;
+        boolean holdsTooMuch = replica.isExecutedInMemory() && replica.logBytes() > loop.retainedBytesEach();
+        visitedUpTo = replica.chosenUpTo();
+        if (isBusy && ++busyVisits < BUSY_VISITS && !holdsTooMuch) {
+            loop.wheel().wake(place);
+            return false;
+        }
+        busyVisits = 0;
+        run.vigil().meet();
+        boolean isWanted = entry.isMoving() && replica.isLeader() && move(node, replica);
+        boolean rests = !isWanted && node.isIdle() && run.vigil().mayRest();
+        if (rests || holdsTooMuch) {
+            node.handle(new Input.Shed());
+        }
+        node.visit(!rests && run.vigil().advise() ? host.timing().heartbeatTicks() : 0);
+        afterTurn(run);
+        if (rests
+                && backlogBytes == 0
+                && !replica.isExecutedInMemory()
+                && node.isIdle()
+                && run.vigil().mayRest()) {
+            run.vigil().claim(true);
+            node.shrink();
+            loop.wheel()
+                    .rest(
+                            place,
+                            Math.min(
+                                    node.dueInNanos(loop.nowNanos()), run.work().dueInNanos(loop.nowNanos())));
+        } else {
+            run.vigil().claim(rests);
+            loop.wheel().wake(place);
+        }
+        return !rests;
+    }
+
+    /** Does a leader's part of a move. {@return whether that needs ticks} */
+    private boolean move(HostedNode<?, ?> node, Replica replica) {
+        int number = entry.newest().number();
+        if (Moves.isDone(entry, replica.register())
+                && replica.register().isMember(own.member())
+                && reported != number) {
+            reported = number;
+            loop.catalog().report(new CatalogCommand.Moved(entry.id(), number));
+        }
+        Input.Change change = Moves.next(host, loop.peers(), entry, replica);
+        node.handle(change == null ? new Input.Change(null) : change);
+        return change != null;
+    }
+}

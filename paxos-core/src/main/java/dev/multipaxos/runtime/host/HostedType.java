@@ -1,0 +1,201 @@
+package dev.multipaxos.runtime.host;
+
+import dev.multipaxos.DurableStateMachine;
+import dev.multipaxos.GroupType;
+import dev.multipaxos.Limits;
+import dev.multipaxos.Membership;
+import dev.multipaxos.NodeListener;
+import dev.multipaxos.Retention;
+import dev.multipaxos.StateMachine;
+import dev.multipaxos.core.Configuration;
+import dev.multipaxos.core.Quorums;
+import dev.multipaxos.runtime.HostedNode;
+import dev.multipaxos.runtime.Hosting;
+import dev.multipaxos.runtime.Wiring;
+import dev.multipaxos.runtime.copies.Program;
+import dev.multipaxos.runtime.execution.AgreedLevels;
+import dev.multipaxos.runtime.execution.ChosenMembers;
+import dev.multipaxos.runtime.execution.Execution;
+import dev.multipaxos.runtime.execution.SnapshotInput;
+import dev.multipaxos.runtime.host.journal.GroupStorage;
+import dev.multipaxos.runtime.loop.Joining;
+import dev.multipaxos.runtime.loop.Meters;
+import dev.multipaxos.runtime.loop.NodeSettings;
+import dev.multipaxos.runtime.loop.Room;
+import dev.multipaxos.runtime.loop.TimeSource;
+import dev.multipaxos.runtime.peer.NodeIdentity;
+import dev.multipaxos.runtime.session.SessionRules;
+import dev.multipaxos.runtime.session.Sessions;
+import dev.multipaxos.spi.SnapshotStore;
+import dev.multipaxos.spi.StorageException;
+import dev.multipaxos.wire.FoundingRecord;
+import dev.multipaxos.wire.FoundingRecordCodec;
+import dev.multipaxos.wire.GroupEntry;
+import dev.multipaxos.wire.GroupEntry.Placement;
+import dev.multipaxos.wire.SnapshotCodec;
+import dev.multipaxos.wire.SnapshotPart;
+import java.io.IOException;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A type of groups on a host: makes their nodes, and has what these share. Thread-safe.
+ *
+ * @param <S> the state machine
+ * @param <C> commands
+ * @param <R> their answers
+ */
+final class HostedType<S extends StateMachine<C, R>, C, R> {
+
+    /** The window of every group, for ever. A move fills it with empty slots, and each resting group has a ring of four times the size. */
+    private static final int ALPHA = 32;
+
+    /** So many of the type's first snapshots in a life of the host are restored on trial. */
+    private static final int PROOFS = 16;
+
+    private static final NodeListener NOBODY = new NodeListener() {};
+    private static final Membership UNUSED = Membership.of(List.of());
+
+    private final HostParts host;
+    private final GroupType<S, C, R> type;
+    private final Meters meters;
+    private final Limits limits;
+    private final Retention retention;
+    private final String cluster;
+    private final AtomicInteger proofsLeft = new AtomicInteger(PROOFS);
+    private @Nullable Program program; // guarded by this
+
+    HostedType(HostParts host, GroupType<S, C, R> type) {
+        this.host = host;
+        this.type = type;
+        this.meters = new Meters(host.self(), host.time());
+        this.limits = host.limits().withAlpha(ALPHA).withRing(4 * ALPHA);
+        this.retention = host.settings().nodeRetention();
+        this.cluster = Long.toHexString(host.catalogNode().identity().cluster());
+    }
+
+    GroupType<S, C, R> type() {
+        return type;
+    }
+
+    Meters meters() {
+        return meters;
+    }
+
+    /** {@return a new state machine} */
+    S make(String name, int number) {
+        S machine = Objects.requireNonNull(
+                type.factory().make(name, number), () -> "the factory of " + type + " returned null");
+        if (machine instanceof DurableStateMachine && !type.isStored()) {
+            throw new IllegalStateException(
+                    machine.getClass().getName() + " has a store of its own, which a later group of the same"
+                            + " name would find: describe " + type + " with GroupType.stored(…)");
+        }
+        return machine;
+    }
+
+    /** Executes what the journal holds of a group. {@return its node} */
+    HostedNode<C, R> open(
+            GroupEntry entry, Placement own, S machine, GroupStorage storage, Room room, Hosting.Host shared)
+            throws StorageException {
+        Hosting hosting = new Hosting(room, host.callbacks(), meters, program(machine), shared);
+        Joining joining = new Joining("", FoundingRecordCodec.encode(founding(entry)), List.of(), List.of());
+        storage.keep(entry.id());
+        return HostedNode.open(
+                new NodeSettings<>(
+                        own.member(),
+                        entry.id(),
+                        UNUSED,
+                        "",
+                        storage,
+                        new GroupTransport(host.self(), host.transport()),
+                        host.timing(),
+                        limits,
+                        retention,
+                        host.settings().version(),
+                        false,
+                        false,
+                        NOBODY,
+                        machine,
+                        type.commands(),
+                        type.answers(),
+                        joining,
+                        0),
+                new Wiring() {
+                    @Override
+                    public TimeSource time() {
+                        return host.time();
+                    }
+
+                    @Override
+                    public Hosting hosting() {
+                        return hosting;
+                    }
+                });
+    }
+
+    private synchronized Program program(S machine) {
+        if (program == null) {
+            program = Program.of(machine.getClass(), host.settings().version());
+        }
+        return program;
+    }
+
+    /** Follows from the catalog alone, so it is the same on every host. Founders have the catalog's id in place of an address. */
+    private FoundingRecord founding(GroupEntry entry) {
+        FoundingRecord hosts = host.catalogNode().identity().founding();
+        Quorums quorums = entry.quorums();
+        return new FoundingRecord(
+                entry.id(),
+                ALPHA,
+                hosts.valueBytesMax(),
+                hosts.frameBytesMax(),
+                "majority",
+                quorums.phase1(),
+                quorums.phase2(),
+                entry.founders().stream()
+                        .map(founder -> new FoundingRecord.Founder(founder, cluster))
+                        .toList());
+    }
+
+    /**
+     * Sets a new state machine to a snapshot, unless enough have shown that {@code restore} reads what {@code writeTo} writes. One
+     * with a store of its own needs no snapshot for this host's sake.
+     *
+     * @throws StorageException if that fails
+     */
+    void prove(String name, SnapshotStore.Reader snapshot) throws StorageException {
+        if (type.isStored() || proofsLeft.get() <= 0) {
+            return;
+        }
+        try {
+            NodeIdentity self = host.catalogNode().identity();
+            Execution<C, R> trial = new Execution<>(
+                    make(name, 0),
+                    type.commands(),
+                    type.answers(),
+                    new Sessions(SessionRules.STANDARD),
+                    new AgreedLevels(self.node(), self.levels()),
+                    new ChosenMembers(Configuration.majority(self.node())));
+            SnapshotInput in = new SnapshotInput(snapshot);
+            SnapshotPart.Header header = SnapshotCodec.readHeader(in);
+            SnapshotCodec.readConfiguration(in);
+            trial.restore(header, in);
+            if (in.read() >= 0) {
+                throw new IOException("it has not read to the end of the stream");
+            }
+            proofsLeft.decrementAndGet();
+        } catch (IOException | RuntimeException e) {
+            proofsLeft.set(Integer.MAX_VALUE); // from now on no snapshot of this type is trusted
+            throw new StorageException(
+                    StorageException.Code.DAMAGED,
+                    "`restore` of " + type + " does not read what `writeTo` writes: "
+                            + Objects.requireNonNullElse(e.getCause(), e)
+                            + ". If `writeTo` wraps the stream, it must call flush() at the end."
+                            + " Nothing is lost, but the log grows until that is corrected",
+                    e);
+        }
+    }
+}

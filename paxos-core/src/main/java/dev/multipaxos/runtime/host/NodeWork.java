@@ -1,0 +1,129 @@
+package dev.multipaxos.runtime.host;
+
+import dev.multipaxos.runtime.HostedNode;
+import dev.multipaxos.spi.StorageException;
+
+/** Hands the jobs of a node to the threads of its host, whenever they have something to do. */
+final class NodeWork {
+
+    /** After so long it is the turn of the next group's state machine. */
+    private static final long SHARE_NANOS = 1_000_000;
+
+    private static final int TASKS_AT_ONCE = 16;
+
+    private final HostParts host;
+    private final Tenant tenant;
+    private final HostedNode<?, ?> node;
+    private final Crew.Task apply;
+    private final Crew.Task check;
+    private final Crew.Task catchUp;
+    private final Crew.Task transfer;
+    private volatile boolean stopped;
+    private volatile boolean isSnapshotQueued;
+    private volatile long transferDueNanos = Long.MAX_VALUE;
+    private volatile long executingSinceNanos; // 0: the state machine is not at work
+
+    NodeWork(HostParts host, Tenant tenant, HostedNode<?, ?> node, Crew applying, Crew checking) {
+        this.host = host;
+        this.tenant = tenant;
+        this.node = node;
+        this.apply = applying.task(tenant, this::apply);
+        this.check = checking.task(tenant, node.check()::workOff);
+        this.catchUp = host.crews().catchUp().task(tenant, this::catchUp);
+        this.transfer = host.crews().transfer().task(tenant, this::transfer);
+    }
+
+    /** Looks what a turn has left to do. Loop only. */
+    void afterTurn(long nowNanos) {
+        if (node.journal().hasWork()) {
+            host.writers().say(node.journal());
+        }
+        if (node.apply().hasTasks()) {
+            apply.say();
+        }
+        if (node.check().hasWork()) {
+            check.say();
+        }
+        if (node.reader().hasWork()) {
+            catchUp.say();
+        }
+        // A node that rebuilds may have a snapshot that it could not read at first.
+        if (node.transfers().hasTasks()
+                || transferDueNanos <= nowNanos
+                || node.replica().isRebuilding()) {
+            transfer.say();
+        }
+    }
+
+    /** {@return in how many nanoseconds a transfer has to be looked at; {@link Long#MAX_VALUE} if never} */
+    long dueInNanos(long nowNanos) {
+        long due = transferDueNanos;
+        return due == Long.MAX_VALUE ? due : due - nowNanos;
+    }
+
+    /** {@return for how long the state machine has not come back, in nanoseconds; any thread} */
+    long executingNanos(long nowNanos) {
+        long since = executingSinceNanos;
+        return since == 0 ? 0 : Math.max(0, nowNanos - since);
+    }
+
+    /** Nothing more is begun, and what transfers hold is let go. Any thread. */
+    void stop() {
+        stopped = true;
+        transfer.wish();
+    }
+
+    private void apply() {
+        long begun = host.time().nanoTime();
+        executingSinceNanos = begun | 1;
+        try {
+            while (!stopped && node.apply().hasWork()) {
+                node.apply().work(TASKS_AT_ONCE);
+                if (host.time().nanoTime() - begun >= SHARE_NANOS) {
+                    apply.wish();
+                    break;
+                }
+            }
+        } catch (RuntimeException | Error e) {
+            stopped = true; // at once: the state machine is in the middle of a slot
+            throw e;
+        } finally {
+            executingSinceNanos = 0;
+        }
+        if (!isSnapshotQueued && node.snapshotJob().hasWork()) {
+            Crew writing = tenant.isLarge()
+                    ? host.crews().largeSnapshots()
+                    : host.crews().smallSnapshots();
+            isSnapshotQueued = true;
+            writing.task(tenant, this::writeSnapshot).wish();
+        }
+    }
+
+    private void writeSnapshot() {
+        isSnapshotQueued = false;
+        node.snapshotJob().writeNext();
+    }
+
+    private void catchUp() throws StorageException {
+        if (node.reader().serveNext()) {
+            catchUp.wish();
+        }
+        if (node.transfers().hasTasks()) {
+            transfer.wish();
+        }
+    }
+
+    private void transfer() {
+        if (stopped) {
+            node.transfers().ended();
+            return;
+        }
+        node.transfers().work();
+        long due = node.transfers().dueNanos();
+        boolean isSooner = due < transferDueNanos;
+        transferDueNanos = due;
+        if (isSooner) {
+            tenant.ring();
+        }
+    }
+}

@@ -1,0 +1,147 @@
+package dev.multipaxos.runtime.host;
+
+import dev.multipaxos.core.Register;
+import dev.multipaxos.runtime.peer.NodeIdentity;
+import dev.multipaxos.wire.Beat;
+import dev.multipaxos.wire.Beat.Claim;
+import dev.multipaxos.wire.Envelope;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The other hosts. One beat to each of them in every heartbeat stands for the heartbeats of all groups that have nothing to do. Only
+ * liveness depends on it. Owned by the loop, but for {@link #inTouch}.
+ */
+final class Peers {
+
+    private static final Logger LOG = LoggerFactory.getLogger(Peers.class);
+
+    /** A busy machine gets up to so many times T, as with a single node. */
+    private static final int GROWTH_MAX = 8;
+
+    /** What it has grown by is given back so many times more slowly than time passes. */
+    private static final int REMEMBERED = 32;
+
+    private static final int BEATS_AT_ONCE_MAX = 32;
+
+    private final HostParts host;
+    private final NodeIdentity self;
+    private final int electionTicks;
+    private final Map<Integer, Peer> all = new TreeMap<>();
+    private volatile List<Integer> inTouch = List.of();
+    private long number;
+    private long epoch;
+    private int unrest; // rises when a host was taken for gone that was only late
+    private boolean wasAble = true;
+
+    Peers(HostParts host) {
+        this.host = host;
+        this.self = host.catalogNode().identity();
+        this.electionTicks = host.timing().electionTicks();
+    }
+
+    Peer get(int id) {
+        return all.computeIfAbsent(id, Peer::new);
+    }
+
+    /** {@return the hosts that are heard and hear this one, ascending; any thread} */
+    List<Integer> inTouch() {
+        return inTouch;
+    }
+
+    /** {@return a number that rises whenever something changes on which the rest of groups depends} */
+    long epoch() {
+        return epoch;
+    }
+
+    /** {@return how many heartbeats a frame and its answer take with most hosts, at least 1} */
+    int lagBeats() {
+        long[] lags = inTouch.stream()
+                .mapToLong(id -> number - get(id).echoed() - 1)
+                .sorted()
+                .toArray();
+        return lags.length == 0 ? 1 : (int) Math.max(1, Math.min(GROWTH_MAX, lags[(lags.length - 1) >> 1]));
+    }
+
+    void onConnected(int id, boolean isConnected) {
+        get(id).connected(isConnected);
+        notice(get(id));
+    }
+
+    void onBeat(int from, Beat beat, Consumer<Claim> changed) {
+        Beat.Sender sender = beat.sender();
+        Envelope envelope = new Envelope(
+                self.cluster(), self.group(), from, self.node(), sender.storageId(), sender.life(), sender.position());
+        if (!host.catalogNode().admits(envelope)) {
+            return;
+        }
+        Peer peer = get(from);
+        Beat.Sender before = peer.said();
+        if (peer.isSilent() && sender.life() == before.life()) {
+            unrest = Math.min(unrest + REMEMBERED * electionTicks, (GROWTH_MAX - 1) * REMEMBERED * electionTicks);
+        }
+        peer.onBeat(beat, self.bootCount(), electionTicks + unrest / REMEMBERED, changed);
+        Beat.Sender now = peer.said();
+        if (now.life() != before.life()
+                || now.able() != before.able()
+                || !now.inTouch().equals(before.inTouch())) {
+            epoch++;
+        }
+        notice(peer);
+    }
+
+    void pass(int ticks) {
+        unrest = Math.max(0, unrest - ticks);
+        for (Peer peer : all.values()) {
+            peer.pass(ticks);
+            notice(peer);
+        }
+    }
+
+    private void notice(Peer peer) {
+        if (peer.isInTouch() != inTouch.contains(peer.id())) {
+            inTouch =
+                    all.values().stream().filter(Peer::isInTouch).map(Peer::id).toList();
+            epoch++;
+            LOG.info(
+                    "host {} {} host {}",
+                    self.node(),
+                    peer.isInTouch() ? "is in touch with" : "has lost touch with",
+                    peer.id());
+        }
+    }
+
+    /** Tells all that this host lives, and what it has claimed since the last time. */
+    void beat(long load, boolean isAble) {
+        if (isAble != wasAble) {
+            wasAble = isAble;
+            epoch++;
+        }
+        Register members = host.catalogNode().replica().register();
+        all.values().removeIf(peer -> members.isRemoved(peer.id()) && !peer.isConnected());
+        Beat.Sender sender = new Beat.Sender(
+                self.storageId(), self.bootCount(), host.journal().position(), ++number, inTouch, load, isAble);
+        for (Peer peer : all.values()) {
+            for (int i = 0;
+                    peer.isConnected()
+                            && i < BEATS_AT_ONCE_MAX
+                            && (i == 0 || peer.told().hasUnsent());
+                    i++) {
+                host.transport()
+                        .send(
+                                peer.id(),
+                                Beat.HEAD,
+                                new Beat(sender, peer.heard(), peer.told().next()).body());
+            }
+        }
+    }
+
+    /** {@return whether this host has said last that it can lead} */
+    boolean isAble() {
+        return wasAble;
+    }
+}

@@ -1,0 +1,60 @@
+package dev.multipaxos.runtime.host;
+
+import dev.multipaxos.runtime.loop.Ending;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/** Callers that wait until something is true of the host. The loop looks once a tick; any thread may add one. */
+final class Waits {
+
+    /**
+     * One of them.
+     *
+     * @param isOver asked on the loop
+     * @param deadlineNanos when it ends in any case
+     * @param then is told on the loop, or where the host has stopped: null, or why it has
+     */
+    private record Wait(BooleanSupplier isOver, long deadlineNanos, Consumer<@Nullable Ending> then) {}
+
+    private final List<Wait> added = new ArrayList<>(); // guarded by this
+    private @Nullable Ending ended; // guarded by this
+    private final List<Wait> waiting = new ArrayList<>(); // the loop's
+
+    void add(BooleanSupplier isOver, long deadlineNanos, Consumer<@Nullable Ending> then) {
+        Ending why;
+        synchronized (this) {
+            why = ended;
+            if (why == null) {
+                added.add(new Wait(isOver, deadlineNanos, then));
+                return;
+            }
+        }
+        then.accept(why);
+    }
+
+    void look(long nowNanos) {
+        synchronized (this) {
+            waiting.addAll(added);
+            added.clear();
+        }
+        waiting.removeIf(one -> {
+            boolean isOver = one.deadlineNanos() - nowNanos <= 0 || one.isOver().getAsBoolean();
+            if (isOver) {
+                one.then().accept(null);
+            }
+            return isOver;
+        });
+    }
+
+    void failAll(Ending why, long nowNanos) {
+        synchronized (this) {
+            ended = why;
+        }
+        look(nowNanos);
+        waiting.forEach(one -> one.then().accept(why));
+        waiting.clear();
+    }
+}

@@ -1,0 +1,129 @@
+package dev.multipaxos.runtime.host.catalog;
+
+import dev.multipaxos.wire.CatalogCodec;
+import dev.multipaxos.wire.FoundingRecord;
+import dev.multipaxos.wire.GroupEntry;
+import dev.multipaxos.wire.GroupEntry.Placement;
+import dev.multipaxos.wire.HostEntry;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Queue;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.ConcurrentSkipListMap;
+import org.jspecify.annotations.Nullable;
+
+/** Which hosts and groups there are. Changed by {@link CatalogMachine} on the thread that executes it; any thread may look. */
+public final class Catalog {
+
+    private final Map<Integer, HostEntry> hosts = new ConcurrentSkipListMap<>();
+    private final Map<Integer, GroupEntry> groups = new ConcurrentSkipListMap<>();
+    private final Map<String, GroupEntry> byName = new ConcurrentHashMap<>();
+    private final Map<Integer, Integer> staying = new HashMap<>(); // placements, by host
+    private final Map<Integer, Integer> leaving = new ConcurrentHashMap<>(); // likewise
+    private final Queue<Integer> changed = new ConcurrentLinkedQueue<>();
+    private int lastNumber;
+
+    // ---- any thread
+
+    public @Nullable HostEntry host(int id) {
+        return hosts.get(id);
+    }
+
+    /** {@return all hosts that there ever were, ascending} */
+    public Collection<HostEntry> hosts() {
+        return hosts.values();
+    }
+
+    public @Nullable GroupEntry group(int id) {
+        return groups.get(id);
+    }
+
+    public @Nullable GroupEntry group(String name) {
+        return byName.get(name);
+    }
+
+    /** {@return all groups, the eldest first} */
+    public Collection<GroupEntry> groups() {
+        return groups.values();
+    }
+
+    /** {@return how many groups have yet to leave a host} */
+    public int leaving(int host) {
+        return leaving.getOrDefault(host, 0);
+    }
+
+    /** {@return how many moves are under way} */
+    public int moves() {
+        return leaving.values().stream().mapToInt(Integer::intValue).sum();
+    }
+
+    /** {@return the id of a group that has come, changed or gone, once for each time; null if there is no more} */
+    public @Nullable Integer nextChanged() {
+        return changed.poll();
+    }
+
+    // ---- the thread that executes
+
+    /** {@return how many groups each host has once all moves are done, as a copy} */
+    Map<Integer, Integer> staying() {
+        return new HashMap<>(staying);
+    }
+
+    /** {@return whether so many more groups and placements can be given a number} */
+    boolean hasNumbers(int count) {
+        return lastNumber < FoundingRecord.CATALOG - count;
+    }
+
+    int nextNumber() {
+        return ++lastNumber;
+    }
+
+    void put(HostEntry host) {
+        hosts.put(host.id(), host);
+    }
+
+    void put(GroupEntry group) {
+        count(group, 1); // first, so that nobody sees a host without groups that has some
+        GroupEntry before = groups.put(group.id(), group);
+        byName.put(group.name(), group);
+        if (before != null) {
+            count(before, -1);
+        }
+        changed.add(group.id());
+    }
+
+    void remove(int id) {
+        GroupEntry before = Objects.requireNonNull(groups.remove(id), "it was looked up");
+        byName.remove(before.name(), before);
+        count(before, -1);
+        changed.add(id);
+    }
+
+    private void count(GroupEntry group, int sign) {
+        for (Placement placement : group.placements()) {
+            (placement.leaving() || group.ending() ? leaving : staying).merge(placement.host(), sign, Integer::sum);
+        }
+    }
+
+    CatalogCodec.State state() {
+        return new CatalogCodec.State(lastNumber, List.copyOf(hosts()), List.copyOf(groups()));
+    }
+
+    /** Becomes a later state, entry by entry: whoever looks meanwhile must not miss a group that is in both. */
+    void restore(CatalogCodec.State state) {
+        lastNumber = state.lastNumber();
+        Set<Integer> gone = new TreeSet<>(groups.keySet());
+        for (GroupEntry group : state.groups()) {
+            gone.remove(group.id());
+            put(group);
+        }
+        gone.forEach(this::remove);
+        state.hosts().forEach(this::put);
+    }
+}

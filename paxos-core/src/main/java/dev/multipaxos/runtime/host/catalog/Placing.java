@@ -1,0 +1,77 @@
+package dev.multipaxos.runtime.host.catalog;
+
+import dev.multipaxos.wire.GroupEntry;
+import dev.multipaxos.wire.HostEntry;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+
+/** Chooses hosts for the groups of one command: of those that are heard, the ones with the fewest groups. */
+final class Placing {
+
+    private final Catalog catalog;
+    private final List<Integer> heard;
+    private final Map<Integer, Integer> groups; // by host, with what this command has planned
+
+    Placing(Catalog catalog, List<Integer> heard) {
+        this.catalog = catalog;
+        this.heard = heard;
+        this.groups = catalog.staying();
+    }
+
+    int groupsOn(int host) {
+        return groups.getOrDefault(host, 0);
+    }
+
+    /** {@return the hosts that can take a group of a type, the best first} */
+    List<Integer> hostsFor(String type) {
+        return catalog.hosts().stream()
+                .map(HostEntry::id)
+                .filter(host -> problem(host, type).isEmpty())
+                .sorted(Comparator.<Integer, Boolean>comparing(host -> !heard.contains(host))
+                        .thenComparingInt(this::groupsOn))
+                .toList();
+    }
+
+    /** {@return the best host that a group is not on; 0 if there is none} */
+    int anotherFor(GroupEntry group) {
+        if (group.newest().moves() == GroupEntry.Placement.MOVES_MAX) {
+            return 0;
+        }
+        return hostsFor(group.type()).stream()
+                .filter(host -> group.on(host) == null)
+                .findFirst()
+                .orElse(0);
+    }
+
+    void plan(int from, int to) {
+        groups.merge(from, -1, Integer::sum);
+        groups.merge(to, 1, Integer::sum);
+    }
+
+    /** {@return why a host cannot take a group of a type; empty if it can} */
+    String problem(int id, String type) {
+        HostEntry host = catalog.host(id);
+        if (host == null) {
+            return "host " + id + " has never run";
+        } else if (host.retired()) {
+            return "host " + id + " is retired";
+        } else if (!host.types().contains(type)) {
+            return "host " + id + " was started without the type \"" + type + "\"";
+        }
+        return groupsOn(id) < host.groupsMax()
+                ? ""
+                : "host " + id + " has " + groupsOn(id) + " groups, and takes " + host.groupsMax() + " (groupsMax)";
+    }
+
+    /** {@return why the hosts that are not retired cannot, each behind a semicolon} */
+    String problems(String type) {
+        return catalog.hosts().stream()
+                .filter(host -> !host.retired())
+                .map(host -> problem(host.id(), type))
+                .filter(problem -> !problem.isEmpty())
+                .map(problem -> "; " + problem)
+                .collect(Collectors.joining());
+    }
+}

@@ -1,0 +1,248 @@
+package dev.multipaxos.runtime.host.journal;
+
+import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.runtime.snapshot.HostedSnapshots;
+import dev.multipaxos.runtime.snapshot.Throttle;
+import dev.multipaxos.spi.SnapshotStore;
+import dev.multipaxos.spi.StorageException;
+import dev.multipaxos.wire.RecordCodec;
+import dev.multipaxos.wire.StateRecord;
+import java.io.ByteArrayOutputStream;
+import java.util.zip.CRC32C;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The snapshots of one group of a host. A small one is a record of the journal, and stays in memory to be appended again. A group
+ * whose snapshot was once too large for that has files from then on, under the number of its part. Thread-safe.
+ */
+public final class GroupSnapshots implements HostedSnapshots {
+
+    private final SharedJournal journal;
+    private final GroupStorage part;
+    private volatile @Nullable StateRecord small; // changed under this lock, as is what follows
+    private long smallRoomBytes;
+    private volatile long fileBytes; // of the newest file; 0 if there is none
+    private boolean isGone;
+
+    GroupSnapshots(SharedJournal journal, GroupStorage part) {
+        this.journal = journal;
+        this.part = part;
+    }
+
+    private SnapshotStore files() {
+        return journal.storage().snapshots();
+    }
+
+    /** {@return the size of the newest snapshot if that is a file, else 0} */
+    public long fileBytes() {
+        return fileBytes;
+    }
+
+    /** The start has read one, which is kept whether there is room or not. */
+    synchronized void found(StateRecord state) {
+        if (!keep(state)) {
+            small = state;
+        }
+    }
+
+    /** {@return whether it, or a later one, is the small snapshot now; if not, the host has no room for it} */
+    private synchronized boolean keep(StateRecord state) {
+        StateRecord before = small;
+        if (isGone || (before != null && before.slot() > state.slot())) {
+            return true;
+        } else if (!journal.smallSnapshots().enter(0, state.content().length() - smallRoomBytes)) {
+            return false;
+        }
+        smallRoomBytes = state.content().length();
+        small = state;
+        return true;
+    }
+
+    /** Appends the small snapshot, if there is one. Storage thread. {@return about how many bytes that were} */
+    long restate() throws StorageException {
+        StateRecord state = small;
+        return state == null ? 0 : part.write(RecordCodec.STATE, 0, state.encode(), Bytes.EMPTY);
+    }
+
+    /** {@return whether the group is still here} */
+    private synchronized boolean filed(Id id) {
+        fileBytes = id.bytes();
+        forgetSmall(id.slot());
+        return !isGone;
+    }
+
+    private void forgetSmall(long upTo) {
+        StateRecord state = small;
+        if (state != null && state.slot() <= upTo) {
+            journal.smallSnapshots().leave(0, smallRoomBytes);
+            smallRoomBytes = 0;
+            small = null;
+        }
+    }
+
+    /** The storage knows for good that the group has gone. */
+    void delete() throws StorageException {
+        synchronized (this) {
+            isGone = true;
+            forgetSmall(Long.MAX_VALUE);
+        }
+        files().remove(part.number());
+    }
+
+    @Override
+    public void whenDurable(Runnable then) {
+        journal.whenDurable(then);
+    }
+
+    @Override
+    public Throttle throttle() {
+        return journal.throttle();
+    }
+
+    @Override
+    public Writer create(int group, long slot) {
+        return new Spilling(group, slot, true);
+    }
+
+    /** Only what another member has sent comes here. It is about to be restored, and counts at once. */
+    @Override
+    public Writer createOnTrial(int group, long slot) {
+        return new Spilling(group, slot, false);
+    }
+
+    @Override
+    public @Nullable Id latest(int group) throws StorageException {
+        Id file = files().latest(part.number());
+        if (file != null) {
+            filed(file);
+        }
+        StateRecord state = small;
+        if (state == null && file == null && part.needsSnapshot()) {
+            throw new StorageException(StorageException.Code.DAMAGED, part + " has lost its snapshot", null);
+        }
+        return state != null ? idOf(group, state) : file == null ? null : in(group, file);
+    }
+
+    @Override
+    public @Nullable Id readAgain(int group) throws StorageException {
+        Id file = files().readAgain(part.number());
+        return file == null ? null : in(group, file);
+    }
+
+    @Override
+    public @Nullable Reader open(Id id) throws StorageException {
+        StateRecord state = small;
+        if (state != null && idOf(id.group(), state).equals(id)) {
+            return new SmallReader(id, state.content());
+        }
+        Reader file = files().open(in(part.number(), id));
+        return file == null ? null : new FileReader(id, file);
+    }
+
+    private static Id in(int group, Id id) {
+        return new Id(group, id.slot(), id.bytes(), id.checksum());
+    }
+
+    private static Id idOf(int group, StateRecord state) {
+        Bytes content = state.content();
+        CRC32C checksum = new CRC32C();
+        checksum.update(content.array(), content.offset(), content.length());
+        return new Id(group, state.slot(), content.length(), (int) checksum.getValue());
+    }
+
+    private record SmallReader(Id id, Bytes content) implements Reader {
+        @Override
+        public Bytes read(long offset, int maxBytes) {
+            int from = (int) Math.min(offset, content.length());
+            return content.slice(from, Math.min(maxBytes, content.length() - from));
+        }
+
+        @Override
+        public void close() {}
+    }
+
+    private record FileReader(Id id, Reader file) implements Reader {
+        @Override
+        public Bytes read(long offset, int maxBytes) throws StorageException {
+            return file.read(offset, maxBytes);
+        }
+
+        @Override
+        public void close() {
+            file.close();
+        }
+    }
+
+    /** Begins in memory, and goes on in a file if it must. */
+    private final class Spilling implements Writer {
+        private final int group;
+        private final long slot;
+        private final boolean isOwn;
+        private final ByteArrayOutputStream begun = new ByteArrayOutputStream();
+        private @Nullable Writer file;
+
+        Spilling(int group, long slot, boolean isOwn) {
+            this.group = group;
+            this.slot = slot;
+            this.isOwn = isOwn;
+        }
+
+        @Override
+        public void write(byte[] source, int offset, int length) throws StorageException {
+            if (file == null && length <= SMALL_BYTES_MAX - begun.size()) {
+                begun.write(source, offset, length);
+            } else {
+                file().write(source, offset, length);
+            }
+        }
+
+        private Writer file() throws StorageException {
+            if (file == null) {
+                file = files().createOnTrial(part.number(), slot);
+                file.write(begun.toByteArray(), 0, begun.size());
+            }
+            return file;
+        }
+
+        @Override
+        public long position() {
+            return file == null ? begun.size() : file.position();
+        }
+
+        @Override
+        public Id commit() throws StorageException {
+            if (file == null && fileBytes == 0) {
+                StateRecord state = new StateRecord(slot, Bytes.wrap(begun.toByteArray()));
+                Id id = idOf(group, state);
+                prove(new SmallReader(id, state.content()));
+                if (keep(state)) {
+                    journal.later(GroupSnapshots.this::restate);
+                    return id;
+                }
+            }
+            Id id = file().commit();
+            try (Reader reader = files().open(id)) {
+                prove(reader);
+            }
+            files().settle(id);
+            if (!filed(id)) {
+                delete();
+            }
+            return in(group, id);
+        }
+
+        private void prove(@Nullable Reader snapshot) throws StorageException {
+            GroupStorage.Owner owner = part.owner();
+            if (isOwn && owner != null && snapshot != null) {
+                owner.prove(snapshot);
+            }
+        }
+
+        @Override
+        public void close() {
+            if (file != null) {
+                file.close();
+            }
+        }
+    }
+}

@@ -1,0 +1,381 @@
+package dev.multipaxos.runtime.host.journal;
+
+import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.core.Ballot;
+import dev.multipaxos.core.Record;
+import dev.multipaxos.spi.DiskSpace;
+import dev.multipaxos.spi.DurableStorage;
+import dev.multipaxos.spi.SnapshotStore;
+import dev.multipaxos.spi.StorageException;
+import dev.multipaxos.wire.Confirmed;
+import dev.multipaxos.wire.RecordCodec;
+import dev.multipaxos.wire.Requirement;
+import dev.multipaxos.wire.StateRecord;
+import dev.multipaxos.wire.WireException;
+import java.io.IOException;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One group's part of a {@link SharedJournal}, as its node sees it. It knows all that the group has said and that touches no slot, so
+ * that it can be said again while the group rests, or has stopped.
+ *
+ * <p>A replay tells votes and choices in their order, and the mark of the chosen prefix behind them, wherever that stands in the
+ * journal. So the last record of a slot can be appended again at any time ({@link JournalSweep}).
+ *
+ * <p>Thread-safe.
+ */
+public final class GroupStorage implements DurableStorage {
+
+    /** The node that runs on it. */
+    public interface Owner {
+
+        /** The node is to take a snapshot; it runs {@code then} when it has tried, and told its storage what may go. Any thread. */
+        void takeSnapshot(Runnable then);
+
+        /**
+         * Makes sure that a snapshot can be restored, before it takes the place of the log.
+         *
+         * @throws StorageException if it cannot
+         */
+        void prove(SnapshotStore.Reader snapshot) throws StorageException;
+    }
+
+    static final int READ_BYTES = 1 << 20;
+
+    private final SharedJournal journal;
+    private final int number;
+    private final GroupSnapshots snapshots;
+    private final HeldRecords held = new HeldRecords();
+    private volatile @Nullable Owner owner; // null while no node runs
+    private volatile @Nullable DamageListener listener;
+    private int group;
+
+    // guarded by this
+    private Ballot promised = Ballot.ZERO; // not below any vote
+    private long chosenUpTo;
+    private long installed;
+    private boolean owesInstalled; // the journal does not have that yet
+    private Bytes refusal = Bytes.EMPTY;
+    private long top; // the highest slot that any record touches
+    private long topAtSweep; // the same, when the last sweep came by
+    private long obsoleteUpTo; // something durable stands for the log up to here
+    private long trimmedUpTo; // as far as the storage itself knows that
+    private long bytesSinceTrim;
+    private long appendedPosition = -1; // the durable end of the journal when the node appended last
+    private boolean isOpening = true;
+    private boolean isGone;
+
+    GroupStorage(SharedJournal journal, int number) {
+        this.journal = journal;
+        this.number = number;
+        this.snapshots = new GroupSnapshots(journal, this);
+    }
+
+    int number() {
+        return number;
+    }
+
+    // ---- what the start of the host finds
+
+    synchronized void foundTrimmed(long upTo) {
+        obsoleteUpTo = upTo;
+        trimmedUpTo = upTo;
+    }
+
+    /** {@return how many more bytes are held for the replay} */
+    synchronized long found(int kind, long slot, Bytes body) throws WireException {
+        if (kind == RecordCodec.STATE) {
+            snapshots.found(StateRecord.decode(body));
+        } else if (kind == RecordCodec.REFUSAL) {
+            refusal = body;
+        } else {
+            note(RecordCodec.decode(kind, body));
+        }
+        if (slot <= trimmedUpTo) {
+            return 0;
+        }
+        top = Math.max(top, slot);
+        topAtSweep = top;
+        bytesSinceTrim += body.length();
+        return held.add(kind, slot, body);
+    }
+
+    synchronized void foundDamaged(long slotFrom, long slotTo, Ballot promisedBehind) {
+        promised = promised.max(promisedBehind);
+        top = Math.max(top, slotTo);
+        held.addLost(slotFrom, slotTo, promised);
+    }
+
+    HeldRecords held() {
+        return held;
+    }
+
+    private void note(Record record) {
+        if (record instanceof Record.Promised promise) {
+            promised = promised.max(promise.ballot());
+        } else if (record instanceof Record.Accepted vote) {
+            promised = promised.max(vote.ballot());
+        } else if (record instanceof Record.ChosenUpTo prefix) {
+            chosenUpTo = Math.max(chosenUpTo, prefix.slot());
+        } else if (record instanceof Record.Installed snapshot) {
+            installed = Math.max(installed, snapshot.slot());
+        }
+    }
+
+    // ---- the start of the group
+
+    /** Says which group it keeps. Before a node opens it. */
+    public void keep(int id) {
+        group = id;
+    }
+
+    @Override
+    public Identity open(int node, Bytes foundingRecord) {
+        return journal.identity();
+    }
+
+    /** The catalog has vouched for the storage, so the node need not wait until the other founders do. */
+    @Override
+    public void replay(RecordVisitor visitor) throws StorageException {
+        try {
+            visitor.record(
+                    group,
+                    RecordCodec.CONFIRMED,
+                    0,
+                    0,
+                    RecordCodec.encode(new Confirmed(journal.identity().storageId())));
+            if (installed > 0) {
+                tell(new Record.Installed(installed), visitor);
+            }
+            boolean isWhole = held.isWhole();
+            held.tell(group, visitor);
+            if (!promised.equals(Ballot.ZERO)) {
+                tell(new Record.Promised(promised), visitor);
+            }
+            if (!isWhole) {
+                readAgain(visitor);
+            }
+            tell(new Record.ChosenUpTo(chosenUpTo), visitor);
+        } catch (StorageException e) {
+            throw e;
+        } catch (IOException e) {
+            throw new StorageException(StorageException.Code.DAMAGED, this + ": " + e.getMessage(), e);
+        }
+    }
+
+    private void readAgain(RecordVisitor visitor) throws IOException {
+        long from = obsoleteUpTo + 1;
+        while (from <= top) {
+            long readTo = journal.read(number, from, top, READ_BYTES, visitor);
+            if (readTo < from) {
+                return;
+            }
+            tell(new Record.ChosenUpTo(Math.min(readTo, chosenUpTo)), visitor);
+            from = readTo + 1;
+        }
+    }
+
+    private void tell(Record record, RecordVisitor visitor) throws IOException {
+        visitor.record(group, RecordCodec.kind(record), 0, 0, RecordCodec.head(record));
+    }
+
+    /** The node has opened it. From now on only the storage thread appends. */
+    public synchronized void opened(Owner by) {
+        isOpening = false;
+        owner = by;
+    }
+
+    /** {@return whether a snapshot must be there, since a node that is opening cannot do with the log alone} */
+    synchronized boolean needsSnapshot() {
+        return isOpening && obsoleteUpTo > 0;
+    }
+
+    // ---- what the node writes
+
+    /** Records of the runtime are left out: the catalog knows who and where the others are. */
+    @Override
+    public synchronized void append(
+            int ofGroup, int kind, long slotFrom, long slotTo, long round, int node, Bytes head, Bytes body)
+            throws StorageException {
+        if (isGone || RecordCodec.isRuntimes(kind)) {
+            return;
+        }
+        if (round != promised.round() || node != promised.node()) {
+            promised = promised.max(round == 0 ? Ballot.ZERO : new Ballot(round, node));
+        }
+        top = Math.max(top, slotTo);
+        if (slotTo == 0) {
+            note(decoded(kind, head));
+            // Damage must not take the word that old votes are void and leave a mark that covers them.
+            owesInstalled |= isOpening || installed > trimmedUpTo;
+        }
+        if (isOpening) {
+            return; // all that a start says is how far its snapshot goes
+        }
+        if (owesInstalled) {
+            owesInstalled = false;
+            write(new Record.Installed(installed));
+        }
+        bytesSinceTrim += write(kind, slotTo, head, body);
+        appendedPosition = journal.position();
+    }
+
+    private static Record decoded(int kind, Bytes head) {
+        try {
+            return RecordCodec.decode(kind, head);
+        } catch (WireException e) {
+            throw new IllegalStateException("it was just encoded", e);
+        }
+    }
+
+    private long write(Record record) throws StorageException {
+        return write(RecordCodec.kind(record), 0, RecordCodec.head(record), Bytes.EMPTY);
+    }
+
+    /** Appends on the storage thread. {@return about how many bytes} */
+    synchronized long write(int kind, long slot, Bytes head, Bytes body) throws StorageException {
+        if (!isGone) {
+            journal.append(number, kind, slot, slot, promised.round(), promised.node(), head, body);
+        }
+        return 64L + head.length() + body.length();
+    }
+
+    /** Keeps a refusal only. What the host must be able to read, the catalog requires for all groups. */
+    @Override
+    public synchronized void require(Bytes few) throws StorageException {
+        try {
+            if (!Requirement.decode(few).refusal().isEmpty()) {
+                refusal = few;
+                write(RecordCodec.REFUSAL, 0, few, Bytes.EMPTY);
+                sync();
+            }
+        } catch (WireException e) {
+            throw new IllegalStateException("it was just encoded", e);
+        }
+    }
+
+    @Override
+    public synchronized Bytes required() {
+        return refusal;
+    }
+
+    /** Only notes it: the next sweep tells the storage, for all groups at once. */
+    @Override
+    public synchronized void trim(int ofGroup, long upTo, long restatedFrom, long keepBytes) {
+        if (upTo > obsoleteUpTo) {
+            obsoleteUpTo = upTo;
+            bytesSinceTrim = 0;
+        }
+    }
+
+    @Override
+    public synchronized long trimmedUpTo(int ofGroup) {
+        return obsoleteUpTo;
+    }
+
+    // ---- sweeps
+
+    /** {@return the node that runs on it; null if none does} */
+    @Nullable
+    Owner owner() {
+        return owner;
+    }
+
+    /** {@return whether a snapshot would free something, and cost less than to append a short log again and again} */
+    synchronized boolean wantsSnapshot() {
+        return top > obsoleteUpTo && bytesSinceTrim >= Math.min(READ_BYTES, snapshots.fileBytes() / 64);
+    }
+
+    /**
+     * A sweep comes by.
+     *
+     * @param isUrgent whether the recent past has to go, too
+     * @return the last slot whose records must be appended again, since they hold old segments; 0 if none do
+     */
+    synchronized long pass(boolean isUrgent) {
+        boolean holds = !isGone && (isUrgent ? top : topAtSweep) > obsoleteUpTo;
+        topAtSweep = top;
+        return holds ? top : 0;
+    }
+
+    /** Says again all that touches no slot. {@return about how many bytes that were} */
+    synchronized long restate() throws StorageException {
+        long bytes = snapshots.restate();
+        bytes += promised.equals(Ballot.ZERO) ? 0 : write(new Record.Promised(promised));
+        bytes += installed == 0 ? 0 : write(new Record.Installed(installed));
+        bytes += refusal.length() == 0 ? 0 : write(RecordCodec.REFUSAL, 0, refusal, Bytes.EMPTY);
+        return bytes + write(new Record.ChosenUpTo(chosenUpTo));
+    }
+
+    /** {@return about how much of the log no snapshot stands for} */
+    synchronized long logBytes() {
+        return bytesSinceTrim;
+    }
+
+    synchronized boolean hasUnsyncedSlots() {
+        return appendedPosition == journal.position();
+    }
+
+    synchronized void trimmed(long upTo) {
+        trimmedUpTo = upTo;
+    }
+
+    /** The group has left the host, and its node has stopped. */
+    synchronized void leave() {
+        isGone = true;
+    }
+
+    // ---- the rest is the host's
+
+    @Override
+    public void watch(DamageListener by) {
+        listener = by;
+    }
+
+    void snapshotDamaged(SnapshotStore.Id id) {
+        DamageListener by = listener;
+        if (by != null) {
+            by.snapshotDamaged(new SnapshotStore.Id(group, id.slot(), id.bytes(), id.checksum()));
+        }
+    }
+
+    @Override
+    public GroupSnapshots snapshots() {
+        return snapshots;
+    }
+
+    @Override
+    public long read(int ofGroup, long slotFrom, long slotTo, long maxBytes, RecordVisitor visitor)
+            throws StorageException {
+        return journal.read(number, slotFrom, slotTo, maxBytes, visitor);
+    }
+
+    @Override
+    public void sync() throws StorageException {
+        journal.sync();
+    }
+
+    @Override
+    public void idle() {}
+
+    @Override
+    public long durablePosition() {
+        return journal.position();
+    }
+
+    @Override
+    public DiskSpace space() {
+        return journal.space();
+    }
+
+    /** The node has stopped. What it has written stays. */
+    @Override
+    public void close() {
+        owner = null;
+    }
+
+    @Override
+    public String toString() {
+        return "part " + number + " of " + journal.storage();
+    }
+}

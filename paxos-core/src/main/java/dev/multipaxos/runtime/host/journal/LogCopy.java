@@ -1,0 +1,72 @@
+package dev.multipaxos.runtime.host.journal;
+
+import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.spi.DurableStorage;
+import dev.multipaxos.spi.StorageException;
+import java.util.Map;
+import java.util.TreeMap;
+
+/**
+ * Appends the log of a group again, some slots at a time, so that it holds no old segment. Of each slot only the last record is
+ * repeated: whatever a crash leaves of the copy, the last word on every slot stays the same. Owned by the storage thread.
+ */
+final class LogCopy implements DurableStorage.RecordVisitor {
+
+    private record Last(int kind, Bytes bytes) {}
+
+    private final SharedJournal journal;
+    private final GroupStorage part;
+    private final long lastSlot;
+    private final TreeMap<Long, Last> read = new TreeMap<>();
+    private long next;
+    private boolean isWhole = true;
+
+    LogCopy(SharedJournal journal, GroupStorage part, long lastSlot) {
+        this.journal = journal;
+        this.part = part;
+        this.lastSlot = lastSlot;
+        this.next = part.trimmedUpTo(part.number()) + 1;
+    }
+
+    GroupStorage part() {
+        return part;
+    }
+
+    boolean isOver() {
+        return next > lastSlot || !isWhole;
+    }
+
+    /** {@return whether nothing was lost; a loss has to stay where it is, so that each start finds it} */
+    boolean isWhole() {
+        return isWhole;
+    }
+
+    /** Copies the next slots. {@return about how many bytes that were} */
+    long step() throws StorageException {
+        if (part.hasUnsyncedSlots()) {
+            journal.sync(); // a later vote that is not durable could not be read, and the copy would overrule it
+        }
+        long readTo = journal.read(part.number(), next, lastSlot, GroupStorage.READ_BYTES, this);
+        long bytes = 0;
+        if (isWhole && readTo >= next) {
+            for (Map.Entry<Long, Last> slot :
+                    read.subMap(next, true, readTo, true).entrySet()) {
+                bytes += part.write(
+                        slot.getValue().kind(), slot.getKey(), slot.getValue().bytes(), Bytes.EMPTY);
+            }
+        }
+        read.clear();
+        next = readTo < next ? lastSlot + 1 : readTo + 1;
+        return bytes;
+    }
+
+    @Override
+    public void record(int group, int kind, long slotFrom, long slotTo, Bytes body) {
+        read.put(slotTo, new Last(kind, body));
+    }
+
+    @Override
+    public void damaged(int group, long slotFrom, long slotTo, long promisedRound, int promisedNode) {
+        isWhole = false;
+    }
+}

@@ -1,0 +1,184 @@
+package dev.multipaxos.runtime.host.journal;
+
+import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.runtime.loop.Room;
+import dev.multipaxos.runtime.snapshot.Throttle;
+import dev.multipaxos.spi.DiskSpace;
+import dev.multipaxos.spi.DurableStorage;
+import dev.multipaxos.spi.StorageException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One storage for all groups of a host. Whoever asks first has everything forced that was appended, and the others find it done.
+ *
+ * <p>Written by the host's storage thread; the rest is for any thread.
+ */
+public final class SharedJournal {
+
+    /** Something that another thread wants the storage thread to do. */
+    interface Chore {
+        void run() throws StorageException;
+    }
+
+    private final DurableStorage storage;
+    private final Runnable wake;
+    private final Throttle throttle;
+    private final long memoryBytes;
+    private final Room smallSnapshots;
+    private final Map<Integer, GroupStorage> parts = new ConcurrentSkipListMap<>();
+    private final Queue<Chore> chores = new ConcurrentLinkedQueue<>();
+    private final Object reading = new Object();
+    private final AtomicLong damagedUpTo = new AtomicLong();
+    private final List<Runnable> awaiting = new ArrayList<>(); // the next force
+    private DurableStorage.@Nullable Identity identity;
+    private boolean unsynced;
+    private volatile long position;
+
+    /**
+     * Touches nothing yet: the catalog opens the storage.
+     *
+     * @param storage has the journal
+     * @param memoryBytes the host's budget. A start may hold so much of the journal, and small snapshots a quarter of it
+     * @param throttle lets through the snapshots that are sent
+     * @param wake wakes the storage thread
+     */
+    public SharedJournal(DurableStorage storage, long memoryBytes, Throttle throttle, Runnable wake) {
+        this.storage = storage;
+        this.wake = wake;
+        this.throttle = throttle;
+        this.memoryBytes = memoryBytes;
+        this.smallSnapshots = new Room(Integer.MAX_VALUE, memoryBytes / 4);
+    }
+
+    /** {@return the storage of the catalog's node, whose start reads the journal for all groups} */
+    public DurableStorage forCatalog() {
+        return new CatalogStorage(this, storage);
+    }
+
+    DurableStorage.Identity open(int host, Bytes foundingRecord) throws StorageException {
+        identity = storage.open(host, foundingRecord);
+        return identity;
+    }
+
+    void replay(DurableStorage.RecordVisitor catalog) throws StorageException {
+        SharedReplay replay = new SharedReplay(this, catalog, memoryBytes);
+        storage.replay(replay);
+        position = storage.durablePosition();
+        replay.finish();
+    }
+
+    // ---- any thread
+
+    /** {@return whether the journal has a part with this number} */
+    public boolean has(int number) {
+        return parts.containsKey(number);
+    }
+
+    /** {@return the numbers of all parts, ascending} */
+    public List<Integer> numbers() {
+        return List.copyOf(parts.keySet());
+    }
+
+    /** {@return the part with this number; an empty one if there was none} */
+    public GroupStorage part(int number) {
+        return parts.computeIfAbsent(number, none -> new GroupStorage(this, number));
+    }
+
+    /** {@return the durable end of the journal} */
+    public long position() {
+        return position;
+    }
+
+    public DiskSpace space() {
+        return storage.space();
+    }
+
+    Map<Integer, GroupStorage> parts() {
+        return parts;
+    }
+
+    DurableStorage storage() {
+        return storage;
+    }
+
+    DurableStorage.Identity identity() {
+        return Objects.requireNonNull(identity, "the catalog has opened the storage");
+    }
+
+    Throttle throttle() {
+        return throttle;
+    }
+
+    /** {@return what small snapshots may take of memory, where they stay to be appended again} */
+    Room smallSnapshots() {
+        return smallSnapshots;
+    }
+
+    void later(Chore chore) {
+        chores.add(chore);
+        wake.run();
+    }
+
+    void whenDurable(Runnable then) {
+        later(() -> awaiting.add(then));
+    }
+
+    void damaged(long upTo) {
+        damagedUpTo.accumulateAndGet(upTo, Math::max);
+    }
+
+    /** {@return the position below which damage was found since this was asked last; 0 if none was} */
+    long takeDamage() {
+        return damagedUpTo.getAndSet(0);
+    }
+
+    long read(int number, long slotFrom, long slotTo, long maxBytes, DurableStorage.RecordVisitor visitor)
+            throws StorageException {
+        synchronized (reading) {
+            return storage.read(number, slotFrom, slotTo, maxBytes, visitor);
+        }
+    }
+
+    // ---- the storage thread
+
+    boolean hasChores() {
+        return !chores.isEmpty();
+    }
+
+    void doChores() throws StorageException {
+        for (Chore next = chores.poll(); next != null; next = chores.poll()) {
+            next.run();
+        }
+    }
+
+    void append(int number, int kind, long slotFrom, long slotTo, long round, int node, Bytes head, Bytes body)
+            throws StorageException {
+        storage.append(number, kind, slotFrom, slotTo, round, node, head, body);
+        unsynced = true;
+    }
+
+    void sync() throws StorageException {
+        if (unsynced) {
+            storage.sync();
+            unsynced = false;
+            position = storage.durablePosition();
+        }
+    }
+
+    /** Tells those who wait until their snapshots are durable. */
+    void tellDurable() throws StorageException {
+        if (!awaiting.isEmpty()) {
+            sync();
+            awaiting.forEach(Runnable::run);
+            awaiting.clear();
+        }
+    }
+}

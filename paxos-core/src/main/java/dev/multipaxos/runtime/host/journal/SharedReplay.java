@@ -1,0 +1,99 @@
+package dev.multipaxos.runtime.host.journal;
+
+import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.core.Ballot;
+import dev.multipaxos.spi.DurableStorage;
+import dev.multipaxos.spi.DurableStorage.GroupTrim;
+import dev.multipaxos.spi.StorageException;
+import dev.multipaxos.wire.FoundingRecord;
+import java.io.IOException;
+import java.util.Comparator;
+import java.util.Iterator;
+import java.util.Set;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads the journal once at a start. The catalog executes its records at once. Those of the groups are held until the catalog has
+ * said what the groups are; where that takes too much memory, the longest logs are let go, and read once more later.
+ */
+final class SharedReplay implements DurableStorage.RecordVisitor {
+
+    private final SharedJournal journal;
+    private final DurableStorage.RecordVisitor catalog;
+    private final long heldBytesMax;
+    private final Set<Integer> gone = new TreeSet<>();
+    private long heldBytes;
+    private boolean isDamaged;
+
+    SharedReplay(SharedJournal journal, DurableStorage.RecordVisitor catalog, long heldBytesMax) {
+        this.journal = journal;
+        this.catalog = catalog;
+        this.heldBytesMax = heldBytesMax;
+    }
+
+    @Override
+    public void record(int number, int kind, long slotFrom, long slotTo, Bytes body) throws IOException {
+        if (number == FoundingRecord.CATALOG) {
+            catalog.record(number, kind, slotFrom, slotTo, body);
+            return;
+        }
+        GroupStorage part = part(number);
+        if (part != null) {
+            heldBytes += part.found(kind, slotTo, body);
+        }
+        if (heldBytes > heldBytesMax) {
+            makeRoom();
+        }
+    }
+
+    @Override
+    public void damaged(int number, long slotFrom, long slotTo, long promisedRound, int promisedNode)
+            throws IOException {
+        isDamaged = true;
+        if (number == FoundingRecord.CATALOG) {
+            catalog.damaged(number, slotFrom, slotTo, promisedRound, promisedNode);
+            return;
+        }
+        GroupStorage part = part(number);
+        if (part != null) {
+            part.foundDamaged(
+                    slotFrom, slotTo, promisedRound == 0 ? Ballot.ZERO : new Ballot(promisedRound, promisedNode));
+        }
+    }
+
+    /** What is left of a group that has gone may lack its promise, and must never run again. */
+    private @Nullable GroupStorage part(int number) {
+        GroupStorage part = journal.parts().get(number);
+        if (part != null) {
+            return part;
+        }
+        long trimmedUpTo = journal.storage().trimmedUpTo(number);
+        if (trimmedUpTo == GroupTrim.GONE) {
+            gone.add(number);
+            return null;
+        }
+        part = journal.part(number);
+        part.foundTrimmed(trimmedUpTo);
+        return part;
+    }
+
+    private void makeRoom() {
+        Iterator<HeldRecords> longest = journal.parts().values().stream()
+                .map(GroupStorage::held)
+                .sorted(Comparator.comparingLong(HeldRecords::bytes).reversed())
+                .iterator();
+        while (heldBytes > heldBytesMax - heldBytesMax / 8) {
+            heldBytes -= longest.next().letGo();
+        }
+    }
+
+    void finish() throws StorageException {
+        for (int number : gone) {
+            journal.storage().snapshots().remove(number); // the last life may not have come to it
+        }
+        if (isDamaged) {
+            journal.damaged(journal.position());
+        }
+    }
+}

@@ -1,0 +1,175 @@
+package dev.multipaxos.testkit;
+
+import static dev.multipaxos.testkit.Cluster.await;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.multipaxos.Codec;
+import dev.multipaxos.Consistency;
+import dev.multipaxos.GroupType;
+import dev.multipaxos.PaxosException;
+import dev.multipaxos.PaxosGroup;
+import dev.multipaxos.Snapshot;
+import dev.multipaxos.StateMachine;
+import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.testkit.Cluster.Counter;
+import dev.multipaxos.wire.FoundingRecord;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Path;
+import java.util.Collections;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Supplier;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The one journal of a host stays short, whatever its groups do or cannot do, and loses nothing. */
+class HostJournalTest {
+
+    /** Keeps the last command, of any size. */
+    private static class Last implements StateMachine<String, String> {
+        String text = "";
+
+        @Override
+        public String apply(Context at, String command) {
+            text = command;
+            return "";
+        }
+
+        @Override
+        public Snapshot snapshot() {
+            byte[] captured = Bytes.utf8(text).toArray();
+            return out -> out.write(captured);
+        }
+
+        @Override
+        public void restore(InputStream in) throws IOException {
+            text = Bytes.wrap(in.readAllBytes()).toUtf8();
+        }
+    }
+
+    private static final GroupType<Last, String, String> LAST =
+            GroupType.of("last", name -> new Last(), Codec.utf8(), Codec.utf8());
+
+    private final Hosts hosts;
+
+    HostJournalTest(@TempDir Path directory) {
+        hosts = new Hosts(directory);
+    }
+
+    @AfterEach
+    void close() {
+        hosts.close();
+    }
+
+    /** Writes until none of the segments is left that these hosts have now. */
+    private void turnOver(int... ids) {
+        PaxosGroup<Last, String, String> noisy =
+                hosts.get(ids[0]).create(LAST, "noisy").join();
+        Supplier<List<String>> segments = () -> IntStream.of(ids)
+                .boxed()
+                .flatMap(id -> hosts.files(id, "journal-").stream())
+                .toList();
+        List<String> before = segments.get();
+        await(() -> {
+            noisy.propose("x".repeat(8_000)).join();
+            return Collections.disjoint(before, segments.get());
+        });
+    }
+
+    @Test
+    void groups_that_rest_hold_no_segment_and_need_no_file() {
+        hosts.settings = host -> host.types(LAST);
+        hosts.start(1, 2, 3);
+        hosts.createCounters(50);
+        turnOver(1, 2, 3);
+        turnOver(1, 2, 3);
+        hosts.stop(1, 2, 3);
+
+        assertThat(hosts.files(1, "snapshot-")).allMatch(file -> file.startsWith("snapshot-" + FoundingRecord.CATALOG));
+        hosts.start(1, 2, 3);
+        assertThat(hosts.sum(2, "g49")).isEqualTo(49);
+    }
+
+    @Test
+    void a_host_that_was_away_gets_small_and_large_snapshots_and_files_go_with_their_group() {
+        hosts.settings = host -> host.types(LAST);
+        hosts.start(1, 2, 3);
+        PaxosGroup<Last, String, String> large =
+                hosts.get(1).create(LAST, "large").join();
+        hosts.stop(3);
+        large.propose("y".repeat(100_000)).join();
+        hosts.createCounters(20);
+        turnOver(1, 2);
+
+        hosts.start(3);
+
+        assertThat(hosts.sum(3, "g19")).isEqualTo(19);
+        assertThat(hosts.get(3)
+                        .group(LAST, "large")
+                        .read(Consistency.LINEARIZABLE, last -> last.text.length())
+                        .join())
+                .isEqualTo(100_000);
+        assertThat(hosts.files(3, "snapshot-1-")).isNotEmpty();
+        hosts.get(1).remove("large").join();
+        await(() -> hosts.files(3, "snapshot-1-").isEmpty());
+    }
+
+    @Test
+    void a_stopped_group_holds_no_segment_and_goes_on_when_its_code_is_mended() {
+        AtomicBoolean mended = new AtomicBoolean();
+        GroupType<Counter, Long, Long> type = GroupType.of(
+                "fragile",
+                name -> new Counter() {
+                    @Override
+                    public Long apply(Context at, Long delta) {
+                        return super.apply(at, mended.get() ? Math.abs(delta) : delta);
+                    }
+                },
+                Codec.int64(),
+                Codec.int64());
+        hosts.settings = host -> host.types(LAST, type);
+        hosts.start(1, 2, 3);
+        PaxosGroup<Counter, Long, Long> group =
+                hosts.get(1).create(type, "fragile").join();
+        group.propose(40L).join();
+        assertThatThrownBy(() -> group.propose(-2L).join()).hasCauseInstanceOf(PaxosException.NodeStopped.class);
+        turnOver(1, 2, 3);
+        hosts.stop(1, 2, 3);
+
+        mended.set(true);
+        hosts.start(1, 2, 3);
+
+        assertThat(hosts.get(1).group(type, "fragile").propose(0L).join()).isEqualTo(42);
+    }
+
+    @Test
+    void a_snapshot_that_cannot_be_restored_does_not_take_the_place_of_the_log() {
+        GroupType<Counter, Long, Long> type = GroupType.of(
+                "unflushed",
+                name -> new Counter() {
+                    @Override
+                    public Snapshot snapshot() {
+                        return out -> {};
+                    }
+                },
+                Codec.int64(),
+                Codec.int64());
+        hosts.settings = host -> host.types(LAST, type);
+        hosts.start(1, 2, 3);
+        PaxosGroup<Counter, Long, Long> group =
+                hosts.get(1).create(type, "unflushed").join();
+        group.propose(42L).join();
+
+        assertThatThrownBy(() -> group.snapshot().join())
+                .hasStackTraceContaining("does not read what `writeTo` writes");
+        turnOver(1, 2, 3);
+        hosts.stop(1, 2, 3);
+        hosts.start(1, 2, 3);
+
+        assertThat(hosts.get(1).group(type, "unflushed").propose(0L).join()).isEqualTo(42);
+    }
+}
