@@ -225,7 +225,10 @@ final class NodeAssembly {
     }
 
     private PendingProposals proposals(ClientSession<ProposeCall<?>> session, Wiring wiring) {
-        SplittableRandom random = new SplittableRandom(identity.storageId() ^ identity.bootCount());
+        // A host may be one member of a group after the other within one life. The later one executes the log of the
+        // earlier one, and must not take the session that is opened there for its own.
+        long member = hosting == null ? 0 : (long) node << 32;
+        SplittableRandom random = new SplittableRandom(identity.storageId() ^ identity.bootCount() ^ member);
         return new PendingProposals(
                 session, () -> random.nextLong() | Long.MIN_VALUE, retryNanos(), wiring.sessions(), time.nanoTime());
     }

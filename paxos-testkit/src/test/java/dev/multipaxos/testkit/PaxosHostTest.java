@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.multipaxos.Codec;
 import dev.multipaxos.Consistency;
+import dev.multipaxos.GroupStatus;
 import dev.multipaxos.GroupType;
 import dev.multipaxos.HostListener;
 import dev.multipaxos.Membership;
@@ -22,6 +23,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
@@ -110,6 +112,21 @@ class PaxosHostTest {
 
         group.move(1, 3).join();
         assertThat(group.propose(1L).join()).isEqualTo(9);
+    }
+
+    @Test
+    void a_group_that_a_host_gets_anew_does_not_take_up_the_session_that_it_had_there() {
+        hosts.start(1, 2, 3);
+        PaxosGroup<Counter, Long, Long> group =
+                hosts.get(1).create(COUNTER, "renewed").join();
+        group.propose(1L).join();
+
+        CompletableFuture<Void> renewal = group.move(1, 1);
+        await(() ->
+                renewal.isDone() || group.status().filter(GroupStatus::moving).isPresent());
+
+        assertThat(group.propose(10L).join()).isEqualTo(11);
+        renewal.join();
     }
 
     @Test
