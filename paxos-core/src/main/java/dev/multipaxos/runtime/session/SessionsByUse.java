@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Owned by whoever owns {@link Sessions}.
  */
 final class SessionsByUse {
-    private static final int PLACES_MIN = 64;
+    private static final int PLACES_MIN = 8;
     private static final long SPREAD = 0x9e3779b97f4a7c15L; // ids differ in their middle bits most of all
 
     private @Nullable Session[] places =

@@ -28,6 +28,7 @@ class ErrorsPageTest {
             new PaxosException.DiskFull(""),
             new PaxosException.Unavailable(""),
             new PaxosException.NotExecuted(""),
+            new PaxosException.NotHere("", List.of()),
             new PaxosException.OutcomeUnknown(""),
             new PaxosException.QueryFailed(""),
             new PaxosException.SnapshotFailed("", new IOException()));
