@@ -53,6 +53,11 @@
     <!-- Failsafe does not know -DskipTests: it skips with -DskipITs, and here with either. -->
     <skipTests>false</skipTests>
     <skipITs>${skipTests}</skipITs>
+    <!-- What the everyday build has time for; the profile "all" runs every test, and "nightly" measures coverage. -->
+    <oldest-libraries.phase>none</oldest-libraries.phase>
+    <examples.processes>**/HelloCounterIT.java,**/DemoIT.java</examples.processes>
+    <jacoco.skip>true</jacoco.skip>
+    <argLine/>
     <!-- What is not published is not installed either. -->
     <maven.deploy.skip>false</maven.deploy.skip>
 
@@ -529,8 +534,19 @@
 
   <profiles>
     <profile>
+      <!-- all tests that start processes, and those with sockets once more with the oldest libraries -->
+      <id>all</id>
+      <properties>
+        <oldest-libraries.phase>test</oldest-libraries.phase>
+        <examples.processes>**/*IT.java</examples.processes>
+      </properties>
+    </profile>
+    <profile>
       <!-- the same tests, with as much as a night has time for; bin/nightly runs this and the searches -->
       <id>nightly</id>
+      <properties>
+        <jacoco.skip>false</jacoco.skip>
+      </properties>
       <build>
         <pluginManagement>
           <plugins>

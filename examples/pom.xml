@@ -130,6 +130,11 @@
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-failsafe-plugin</artifactId>
+        <configuration>
+          <includes>
+            <include>${examples.processes}</include>
+          </includes>
+        </configuration>
         <executions>
           <execution>
             <goals>

@@ -105,7 +105,7 @@
           <execution>
             <!-- those of whole nodes over TCP -->
             <id>oldest-libraries</id>
-            <phase>test</phase>
+            <phase>${oldest-libraries.phase}</phase>
             <configuration>
               <includes>
                 <include>**/SharedThreadTest.java</include>

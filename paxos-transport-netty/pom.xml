@@ -94,7 +94,7 @@
         <executions>
           <execution>
             <id>oldest-libraries</id>
-            <phase>test</phase>
+            <phase>${oldest-libraries.phase}</phase>
           </execution>
         </executions>
       </plugin>
