@@ -7,12 +7,14 @@ import dev.multipaxos.runtime.calls.Call;
 import dev.multipaxos.runtime.calls.SnapshotCall;
 import dev.multipaxos.runtime.loop.Driver;
 import dev.multipaxos.runtime.loop.Ending;
+import dev.multipaxos.runtime.loop.Job;
 import dev.multipaxos.runtime.loop.LeaseClock;
 import dev.multipaxos.runtime.loop.Mail;
 import dev.multipaxos.runtime.loop.Mailbox;
 import dev.multipaxos.runtime.loop.NodeSettings;
 import dev.multipaxos.runtime.loop.TimeSource;
 import dev.multipaxos.runtime.peer.NodeIdentity;
+import dev.multipaxos.runtime.peer.PeerGate;
 import dev.multipaxos.runtime.snapshot.Snapshots;
 import dev.multipaxos.wire.LeaseLimit;
 import dev.multipaxos.wire.Levels;
@@ -25,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  * The one thread that owns the protocol. A turn takes everything that has arrived, lets it happen, and pushes once: one hand-over
  * to the disk, one to the state machine, one flush to the network, whatever the number of commands.
  */
-final class EventLoop implements Turns {
+final class EventLoop implements Job {
     private static final Input TICK = new Input.Tick();
 
     /** Deadlines are looked at, and lost answers asked for again, once in so many nanoseconds. */
@@ -72,8 +74,7 @@ final class EventLoop implements Turns {
     private long tickedNanos;
     private long sweptNanos;
     private long executedTold;
-    private boolean isVisited;
-    private int visitTicks;
+    private boolean mayHaveCalls;
 
     /**
      * Begins.
@@ -136,45 +137,94 @@ final class EventLoop implements Turns {
         return tickedNanos + tickNanos;
     }
 
-    /** Takes a turn of a hosted node in which so many ticks pass, perhaps none, and deadlines are looked at. */
-    void visit(int ticks) {
-        isVisited = true;
-        visitTicks = ticks;
-        turn();
-        isVisited = false;
-        visitTicks = 0;
-    }
-
-    @Override
-    public void turn() {
+    /** Lets everything happen that has arrived, and what is due. */
+    void turn() {
         if (thread == null) {
             thread = Thread.currentThread();
         }
+        takeMail(true);
+        lookAround();
+        tick();
+        speak();
+    }
+
+    /** Takes a turn of a hosted node in which so many ticks pass, perhaps none, and deadlines are looked at. */
+    void visit(int ticks) {
+        takeMail(false);
+        lookAround();
+        pass(ticks, clock.nowNanos());
+        sweepGroup(clock.nowNanos());
+        speak();
+        mayHaveCalls = true;
+    }
+
+    /**
+     * Takes a turn of a hosted node that leaves to the next visit whatever can wait. Of thousands of nodes none is in the
+     * processor's cache, so each part that a turn looks at costs more than the protocol does.
+     */
+    void briefTurn(boolean isCrowded) {
+        mayHaveCalls |= takeMail(false);
+        mayHaveCalls |= leadership.notice();
+        if (mayHaveCalls) {
+            parts.batcher().crowded(isCrowded);
+            submit();
+        }
+        do {
+            driver.endTurn();
+            mayHaveCalls |= leadership.notice();
+        } while (mayHaveCalls && submit());
+        if (mayHaveCalls) {
+            mayHaveCalls = hasCalls();
+            parts.check().handOver();
+        }
+        parts.apply().handOver();
+        parts.storage().handOver();
+    }
+
+    /** {@return whether a command or a read waits for the loop to do something; what a leader has proposed does not} */
+    private boolean hasCalls() {
+        boolean proposes = leadership.isLeading()
+                ? parts.proposals().hasUnsent()
+                : !parts.proposals().isIdle();
+        return proposes || !parts.batcher().isEmpty() || !parts.reads().isIdle();
+    }
+
+    /** {@return whether the last brief turn may have left a call waiting} */
+    boolean mayHaveCalls() {
+        return mayHaveCalls;
+    }
+
+    /** {@return whether there was other mail than messages of the protocol} */
+    private boolean takeMail(boolean hasLeases) {
         clock.begin();
         mailbox.heed();
         // This is read before the mail is taken. Whoever restores a snapshot sends Installed before its slot shows
-        // here, so the
-        // core hears of the snapshot no later than that its slots are executed.
+        // here, so the core hears of the snapshot no later than that its slots are executed.
         long executed = parts.apply().executedUpTo();
         List<Mail<? super Inbox>> arrived = mailbox.drain();
-        noticeTime(); // behind the arrival of all mail
+        if (hasLeases) {
+            noticeTime(); // behind the arrival of all mail
+        }
+        boolean hasOthers = false;
         for (Mail<? super Inbox> mail : arrived) {
             mail.deliverTo(inbox);
+            hasOthers |= !(mail instanceof PeerGate.PeerFrame) || frames.wasEdge();
         }
         driver.durable(parts.storage().writer().durable());
         if (executed != executedTold) {
             executedTold = executed;
             driver.handle(new Input.Executed(executed));
         }
+        return hasOthers;
+    }
+
+    private void lookAround() {
         levels.notice();
         members.notice();
         intake.notice();
-        if (parts.host() == null) {
-            tick();
-        } else if (isVisited) {
-            pass(visitTicks, clock.nowNanos());
-            sweepGroup(clock.nowNanos());
-        }
+    }
+
+    private void speak() {
         leadership.notice();
         leadership.handOvers().notice();
         submit();
@@ -302,8 +352,8 @@ final class EventLoop implements Turns {
 
     // ---- the end
 
-    @Override
-    public boolean isStopping() {
+    /** {@return whether no further turn is to be taken} */
+    boolean isStopping() {
         return stopping;
     }
 

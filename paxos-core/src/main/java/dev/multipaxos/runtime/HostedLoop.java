@@ -12,12 +12,12 @@ import org.jspecify.annotations.Nullable;
  * Takes the event loop's turns on a thread of the transport: what arrived there is not handed over, nor what leaves. The thread
  * whose job this is only waits for the end, and sees to what comes after it.
  */
-public final class HostedLoop implements Job {
+final class HostedLoop implements Job {
 
     /** So often it is looked at whether the transport is still there: the application may have closed it. */
     private static final long LOOK_SECONDS = 1;
 
-    private final Turns loop;
+    private final EventLoop loop;
     private final Mailbox<?> mailbox;
     private final Transport.Host host;
     private final long tickNanos;
@@ -34,7 +34,7 @@ public final class HostedLoop implements Job {
      * @param host the transport's thread
      * @param tickNanos at least so often there is a turn
      */
-    public HostedLoop(Turns loop, Mailbox<?> mailbox, Transport.Host host, long tickNanos) {
+    HostedLoop(EventLoop loop, Mailbox<?> mailbox, Transport.Host host, long tickNanos) {
         this.loop = loop;
         this.mailbox = mailbox;
         this.host = host;

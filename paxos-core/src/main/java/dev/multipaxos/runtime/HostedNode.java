@@ -35,14 +35,22 @@ public final class HostedNode<C, R> {
     /** The stack of a thread that does {@link #check}. */
     public static final int CHECK_STACK_BYTES = NodeAssembly.CHECK_STACK_BYTES;
 
+    private static final int FEW_SLOTS = 8;
+
     private final NodeRuntime<C, R> runtime;
+    private final EventLoop loop;
+    private final Replica replica;
+    private final boolean usesEvents;
     private final NodeAssembly assembly;
     private final LoopParts parts;
 
     private HostedNode(NodeRuntime<C, R> runtime) {
         this.runtime = runtime;
         this.assembly = runtime.assembly();
-        this.parts = assembly.loop().parts();
+        this.loop = assembly.loop();
+        this.parts = loop.parts();
+        this.replica = parts.replica();
+        this.usesEvents = assembly.execution().usesEvents();
     }
 
     /**
@@ -87,7 +95,7 @@ public final class HostedNode<C, R> {
 
     /** {@return the protocol, to look at} */
     public Replica replica() {
-        return parts.replica();
+        return replica;
     }
 
     // ---- turns
@@ -97,14 +105,38 @@ public final class HostedNode<C, R> {
         parts.mailbox().wakeBy(alarm);
     }
 
-    /** Lets everything happen that has arrived. */
+    /**
+     * Lets everything happen that has arrived, and leaves the rest to the next visit.
+     *
+     * @param isCrowded whether many groups are busy
+     */
+    public void briefTurn(boolean isCrowded) {
+        loop.briefTurn(isCrowded);
+    }
+
+    /** {@return whether, after a brief turn, nothing is left to do but to execute a few slots} */
+    public boolean isCalm() {
+        return !usesEvents
+                && !loop.mayHaveCalls()
+                && replica.leader() != 0
+                && replica.chosenUpTo() >= Math.max(replica.top(), replica.knownUpTo())
+                && replica.chosenUpTo() - replica.slotOut() < FEW_SLOTS
+                && !replica.isHandingOver();
+    }
+
+    /** {@return for how many nanoseconds at least no command reaches its deadline} */
+    public long nanosToDeadline(long nowNanos) {
+        return parts.proposals().nanosToDeadline(nowNanos);
+    }
+
+    /** Takes a turn as a single node does, with the ticks that are due: for the catalog. */
     public void turn() {
-        assembly.loop().turn();
+        loop.turn();
     }
 
     /** Takes a turn in which so many ticks pass, perhaps none, and deadlines are looked at. */
     public void visit(int ticks) {
-        assembly.loop().visit(ticks);
+        loop.visit(ticks);
     }
 
     /** Tells the protocol something; a turn must follow. */

@@ -66,13 +66,13 @@ final class Leadership implements PendingProposals.Target {
         return handOvers;
     }
 
-    /** Looks whether another leads, or the same one at another ballot. */
-    void notice() {
+    /** Looks who leads. {@return whether another one does, or the same one at another ballot} */
+    boolean notice() {
         boolean leads = replica.isLeader();
         int known = leads ? self : replica.leader();
         Ballot current = leads ? replica.ballot() : replica.promised();
         if (known == leader && leads == leading && current.equals(ballot)) {
-            return;
+            return false;
         }
         boolean another = known != leader;
         leader = known;
@@ -87,6 +87,7 @@ final class Leadership implements PendingProposals.Target {
         if (another) {
             tellOfAnother();
         }
+        return true;
     }
 
     private void tellOfAnother() {

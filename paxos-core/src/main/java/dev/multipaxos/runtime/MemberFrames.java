@@ -37,6 +37,7 @@ final class MemberFrames implements PeerFrames {
     private final MemberChanges changes;
     private final Silence silence;
     private int sender; // of the frame that is being read
+    private boolean wasEdge;
 
     MemberFrames(
             NodeSettings<?, ?> settings,
@@ -60,6 +61,7 @@ final class MemberFrames implements PeerFrames {
     /** A member has sent a frame. */
     void read(PeerGate.PeerFrame frame) {
         sender = frame.node();
+        wasEdge = false;
         silence.ends();
         try {
             PeerCodec.decode(frame.frame(), this);
@@ -78,6 +80,11 @@ final class MemberFrames implements PeerFrames {
                     sender,
                     problem);
         }
+    }
+
+    /** {@return whether the frame that was read last said something beside the protocol} */
+    boolean wasEdge() {
+        return wasEdge;
     }
 
     /** {@return how many frames were refused; any thread} */
@@ -148,6 +155,7 @@ final class MemberFrames implements PeerFrames {
     @Override
     public void onEdge(Envelope envelope, Edge edge) {
         int from = envelope.from();
+        wasEdge = true;
         if (!counts(envelope)) {
             return;
         } else if (edge instanceof Edge.Forward forward) {

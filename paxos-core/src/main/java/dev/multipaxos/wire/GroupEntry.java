@@ -86,6 +86,9 @@ public record GroupEntry(
 
     /** {@return the hosts of those, ascending} */
     public List<Integer> hosts() {
+        if (!ending && newest().moves() == 0) {
+            return founders;
+        }
         return staying().stream().map(Placement::host).sorted().toList();
     }
 

@@ -64,6 +64,7 @@ public final class Batcher {
     private final ArrayDeque<Chunk> waiting = new ArrayDeque<>();
     private final List<Chunk> closing = new ArrayList<>();
     private long waitingBytes;
+    private boolean isCrowded;
     private long lookedNanos; // when the clocks were read; 0, which may be in the future, before the first time
 
     public Batcher(int batchBytes, Room room, StampClock clock) {
@@ -106,7 +107,7 @@ public final class Batcher {
         boolean proposed = renewSessions(driver);
         while (!waiting.isEmpty()
                 && replica.openSlots() > 0
-                && (replica.slotsInFlight() < SLOTS_IN_FLIGHT || waitingBytes >= batchBytes)) {
+                && (replica.slotsInFlight() < (isCrowded ? 1 : SLOTS_IN_FLIGHT) || waitingBytes >= batchBytes)) {
             Bytes batch = close(nowNanos);
             if (batch.length() > 0) {
                 driver.handle(new Input.Propose(new Value.Batch(clock.stamp(), batch)));
@@ -246,6 +247,11 @@ public final class Batcher {
             room.leave(chunk.count(), chunk.bytes());
             origin.dropped(chunk.bytes());
         }
+    }
+
+    /** Says whether other groups keep disk and network busy. Then a second slot in flight only makes batches smaller. */
+    public void crowded(boolean now) {
+        isCrowded = now;
     }
 
     /** {@return whether no command waits} */

@@ -77,8 +77,19 @@ public final class PendingProposals {
         lapses = true;
     }
 
-    /** {@return whether no call is open, as of the last {@link #submit}} */
+    /** {@return whether a call has not been handed to a leader} */
+    public boolean hasUnsent() {
+        return !unnumbered.isEmpty() || !unsent.isEmpty();
+    }
+
+    /** {@return for how many nanoseconds at least no call reaches its deadline} */
+    public long nanosToDeadline(long nowNanos) {
+        return earliestDeadline - Math.max(0, nowNanos - begun);
+    }
+
+    /** {@return whether no call is open} */
     public boolean isIdle() {
+        session.raiseFloor();
         return unnumbered.isEmpty() && session.floor() == session.next();
     }
 

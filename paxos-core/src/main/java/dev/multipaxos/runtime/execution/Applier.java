@@ -174,6 +174,7 @@ public final class Applier implements Job {
 
     private final Handover<Task> tasks = new Handover<>();
     private volatile boolean stopping;
+    private volatile boolean wakes = true;
     private final AtomicLong backlogBytes = new AtomicLong();
     private volatile long executedUpTo;
     private volatile long keptUpTo; // by a witness: the end of the newest snapshot
@@ -284,6 +285,13 @@ public final class Applier implements Job {
     /** Wants a snapshot to be restored; answered by {@link Installed}, or by {@link NotInstalled}. */
     public void install(SnapshotStore.Id id) {
         tasks.say(new Install(id));
+    }
+
+    /** Says whether the loop is woken when more is executed. If not, it finds that out in its next turn. */
+    public void wakeLoop(boolean isWanted) {
+        if (wakes != isWanted) {
+            wakes = isWanted;
+        }
     }
 
     /** Hands over what was said. */
@@ -469,7 +477,9 @@ public final class Applier implements Job {
     private void publish() {
         if (executedUpTo != executed) {
             executedUpTo = executed;
-            mailbox.poke();
+            if (wakes) {
+                mailbox.poke();
+            }
         }
     }
 }

@@ -3,9 +3,9 @@ package dev.multipaxos.runtime.host;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.runtime.Hosting;
-import dev.multipaxos.runtime.Turns;
 import dev.multipaxos.runtime.execution.ReplacedJar;
 import dev.multipaxos.runtime.loop.Ending;
+import dev.multipaxos.runtime.loop.Job;
 import dev.multipaxos.runtime.loop.Mail;
 import dev.multipaxos.runtime.loop.Meters;
 import dev.multipaxos.runtime.loop.NodeLog;
@@ -29,12 +29,15 @@ import org.slf4j.LoggerFactory;
  * The one thread that owns the protocol of all groups. A turn takes the mail, gives a turn to each group that has something new, and
  * pushes for all of them together: one hand-over to the disk, one to the state machines, one flush to the network.
  */
-final class HostLoop implements Turns, Hosting.Host {
+final class HostLoop implements Job, Hosting.Host {
 
     private static final Logger LOG = LoggerFactory.getLogger(HostLoop.class);
 
     /** After so many groups the disk and the others get what there is, and beats that are due go out. */
     private static final int GROUPS_AT_ONCE = 256;
+
+    /** So many groups in one turn fill the pipeline by themselves. */
+    private static final int CROWD = 16;
 
     private static final long SECOND_NANOS = 1_000_000_000;
 
@@ -55,12 +58,14 @@ final class HostLoop implements Turns, Hosting.Host {
     private final List<HostedGroup<?, ?, ?>> turning = new ArrayList<>();
     private final List<Runnable> afterPush = new ArrayList<>();
     private final AtomicReference<@Nullable Ending> ending = new AtomicReference<>();
-    private volatile @Nullable Thread thread;
+
     private volatile long runningNanos;
     private long nowNanos;
     private long tickedNanos;
     private long beatNanos;
     private long balancedNanos;
+    private long crowdedNanos; // when a turn had many groups last
+    private boolean isDiskWell = true;
     private long visitNanos; // the time between two visits of a group
     private long wokenEpoch;
     private long backlogBytes;
@@ -75,6 +80,7 @@ final class HostLoop implements Turns, Hosting.Host {
         this.tickedNanos = nowNanos;
         this.beatNanos = nowNanos - heartbeatNanos;
         this.balancedNanos = nowNanos;
+        this.crowdedNanos = nowNanos - heartbeatNanos;
         this.forces = new Meters(parts.self(), parts.time());
         this.peers = new Peers(parts);
         this.wheel = new Wheel(parts.time(), parts.timing());
@@ -87,18 +93,15 @@ final class HostLoop implements Turns, Hosting.Host {
     public boolean step() {
         turn();
         parts.mailbox().await(nextTickNanos() - parts.time().nanoTime());
-        return !isStopping();
+        return ending.get() == null;
     }
 
     long nextTickNanos() {
         return tickedNanos + tickNanos;
     }
 
-    @Override
-    public void turn() {
-        if (thread == null) {
-            thread = Thread.currentThread();
-        }
+    void turn() {
+
         try {
             readClock();
             parts.mailbox().heed();
@@ -131,6 +134,9 @@ final class HostLoop implements Turns, Hosting.Host {
         for (HostedGroup<?, ?, ?> next = rung.poll(); next != null; next = rung.poll()) {
             turning.add(next);
         }
+        if (turning.size() >= CROWD) {
+            crowdedNanos = nowNanos;
+        }
         for (int i = 0; i < turning.size(); i++) {
             turning.get(i).turn();
             if ((i + 1) % GROUPS_AT_ONCE == 0) {
@@ -154,6 +160,7 @@ final class HostLoop implements Turns, Hosting.Host {
                 !space.isFull()
                         && writingNanos()
                                 < HANG_ELECTIONS * parts.timing().election().toNanos());
+        isDiskWell = peers.isAble() && space.level() == DiskSpace.Level.PLENTY;
         catalog.look();
         if (space.level() != room) {
             room = space.level();
@@ -215,6 +222,15 @@ final class HostLoop implements Turns, Hosting.Host {
     /** Runs something when what was said until now has been handed over. */
     void afterPush(Runnable then) {
         afterPush.add(then);
+    }
+
+    boolean isCrowded() {
+        return nowNanos - crowdedNanos < heartbeatNanos;
+    }
+
+    /** {@return whether the disk has room and does not hang} */
+    boolean isDiskWell() {
+        return isDiskWell;
     }
 
     void addBacklog(long bytes) {
@@ -297,15 +313,6 @@ final class HostLoop implements Turns, Hosting.Host {
     @Nullable
     Ending ending() {
         return ending.get();
-    }
-
-    @Override
-    public boolean isStopping() {
-        return ending.get() != null;
-    }
-
-    boolean isOnThread() {
-        return Thread.currentThread() == thread;
     }
 
     @Override

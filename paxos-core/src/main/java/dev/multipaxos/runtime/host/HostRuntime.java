@@ -7,7 +7,6 @@ import dev.multipaxos.Limits;
 import dev.multipaxos.NodeListener;
 import dev.multipaxos.NodeStatus;
 import dev.multipaxos.PaxosException;
-import dev.multipaxos.runtime.HostedLoop;
 import dev.multipaxos.runtime.HostedNode;
 import dev.multipaxos.runtime.NodeThreads;
 import dev.multipaxos.runtime.Wiring;
@@ -19,7 +18,6 @@ import dev.multipaxos.runtime.host.journal.StorageJob;
 import dev.multipaxos.runtime.journal.JournalJob;
 import dev.multipaxos.runtime.loop.Ending;
 import dev.multipaxos.runtime.loop.Handover;
-import dev.multipaxos.runtime.loop.Job;
 import dev.multipaxos.runtime.loop.Mailbox;
 import dev.multipaxos.runtime.loop.Meters;
 import dev.multipaxos.runtime.loop.NodeSettings;
@@ -27,7 +25,6 @@ import dev.multipaxos.runtime.loop.NodeThread;
 import dev.multipaxos.runtime.loop.Room;
 import dev.multipaxos.runtime.loop.TimeSource;
 import dev.multipaxos.runtime.snapshot.Throttle;
-import dev.multipaxos.spi.Transport;
 import dev.multipaxos.wire.CatalogCommand;
 import dev.multipaxos.wire.CatalogCommand.Answer;
 import dev.multipaxos.wire.FoundingRecord;
@@ -181,13 +178,8 @@ public final class HostRuntime {
     private void run() {
         parts.callbacks().begin(threads.forCallbacks("callbacks"));
         parts.herald().begin(threads.forCallbacks("listener"));
-        Transport.Host sockets = parts.transport().host();
-        Job turns = sockets == null
-                ? loop
-                : new HostedLoop(
-                        loop, parts.mailbox(), sockets, parts.timing().tick().toNanos());
         List<Thread> all = new ArrayList<>();
-        all.add(new NodeThread("paxos-" + parts.self() + "-loop", turns, loop::stop));
+        all.add(new NodeThread("paxos-" + parts.self() + "-loop", loop, loop::stop));
         all.add(new NodeThread("paxos-" + parts.self() + "-storage", parts.storage(), loop::stop));
         all.addAll(parts.crews().threads(parts.self(), loop::stop));
         try {
@@ -263,7 +255,7 @@ public final class HostRuntime {
     /** As {@link dev.multipaxos.PaxosHost#close}. A thread that has a part in the end cannot wait for it: there another one does. */
     public void close() {
         loop.stop(null);
-        if (!threads.isJob() && !loop.isOnThread()) {
+        if (!threads.isJob()) {
             threads.release(threads.awaitEnd(), this::release);
         } else if (!closing.getAndSet(true)) {
             threads.forCallbacks("close").newThread(this::close).start();

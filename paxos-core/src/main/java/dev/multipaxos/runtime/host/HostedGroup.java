@@ -11,6 +11,7 @@ import dev.multipaxos.runtime.HostedNode;
 import dev.multipaxos.runtime.host.journal.GroupStorage;
 import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.runtime.loop.PartOfRoom;
+import dev.multipaxos.spi.DiskSpace;
 import dev.multipaxos.spi.SnapshotStore;
 import dev.multipaxos.spi.StorageException;
 import dev.multipaxos.wire.Beat.Claim;
@@ -35,8 +36,8 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Te
 
     private static final Logger LOG = NodeLog.of(HostedGroup.class);
 
-    /** A group that chooses values needs no ticks; it gets some at every so-manieth visit, and its deadlines are looked at. */
-    private static final int BUSY_VISITS = 8;
+    /** So many bytes may wait for the state machine of a calm group without being counted. */
+    private static final int FEW_BYTES = 8 << 10;
 
     /** One group may take this part of the room for calls. */
     private static final int SHARE = 4;
@@ -66,8 +67,7 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Te
     private volatile @Nullable Throwable failure;
     private @Nullable Runnable afterSnapshot;
     private long backlogBytes;
-    private long visitedUpTo;
-    private int busyVisits;
+    private boolean watchesDisk;
     private int reported; // the number of the last move of which the catalog was told
 
     HostedGroup(HostLoop loop, HostedType<S, C, R> type, GroupEntry entry, Placement own) {
@@ -213,8 +213,7 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Te
                         host, this, node, host.crews().apply(), host.crews().check()),
                 new Vigil(host, loop.peers(), node, entry),
                 storage);
-        visitedUpTo = node.replica().chosenUpTo();
-        view.opened(visitedUpTo, loop.nowNanos());
+        view.opened(node.replica().chosenUpTo(), loop.nowNanos());
         node.wakeBy(this::ring);
         open = made;
         lookAtRoom();
@@ -296,7 +295,7 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Te
 
     void onClaim(Claim claim) {
         Running run = running;
-        if (run != null && !place.isAwake() && !run.vigil().agreesWith(claim)) {
+        if (run != null && !run.vigil().agreesWith(claim)) {
             loop.wheel().hurry(place);
         }
     }
@@ -320,6 +319,7 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Te
         if (run != null
                 && run.node().journal().writer().space().level()
                         != host.journal().space().level()) {
+            watchesDisk = true;
             host.writers().say(run.node().journal());
         }
     }
@@ -330,7 +330,7 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Te
         if (run != null) {
             // The heir must have been heard lately, which takes a heartbeat that a tick sends.
             run.node().handle(new Input.HandOver(to.member()));
-            busyVisits = BUSY_VISITS;
+            loop.wheel().wake(place);
             visit();
         }
     }
@@ -344,21 +344,47 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Te
         }
         NodeLog.speakFor(this);
         try {
-            run.vigil().meet();
-            run.node().turn();
-            afterTurn(run);
-            loop.wheel().wake(place);
+            turn(run, run.node(), run.node().replica());
         } catch (RuntimeException | Error e) {
             fail(e);
         }
     }
 
-    private void afterTurn(Running run) {
+    private void turn(Running run, HostedNode<?, ?> node, Replica replica) {
+        long before = replica.top() + replica.chosenUpTo();
+        run.vigil().meet();
+        if (watchesDisk || !loop.isDiskWell() || entry.isMoving()) {
+            watchesDisk = !loop.isDiskWell() || node.journal().writer().space().level() != DiskSpace.Level.PLENTY;
+            node.visit(0);
+            loop.wheel().wake(place);
+        } else {
+            node.briefTurn(loop.isCrowded());
+        }
+        if (holdsTooMuch(replica)) {
+            loop.wheel().wake(place);
+        }
+        boolean isCalm = node.isCalm() && node.backlogBytes() < FEW_BYTES;
+        afterTurn(run, isCalm);
+        long now = loop.nowNanos();
+        long calmNanos = isCalm ? Math.min(node.nanosToDeadline(now), run.work().dueInNanos(now)) : 0;
+        loop.wheel().turned(place, replica.top() + replica.chosenUpTo() > before, calmNanos);
+    }
+
+    private boolean holdsTooMuch(Replica replica) {
+        return replica.logBytes() > loop.retainedBytesEach() && replica.isExecutedInMemory();
+    }
+
+    /** A calm group gets no turn just to hear that its state machine is done. */
+    private void afterTurn(Running run, boolean isCalm) {
         HostedNode<?, ?> node = run.node();
+        node.apply().wakeLoop(!isCalm);
+        if (!isCalm && node.apply().executedUpTo() >= node.replica().slotOut()) {
+            ring(); // it may have finished before it knew that it is to say so
+        }
         run.vigil().claim(false);
         run.work().afterTurn(loop.nowNanos());
         view.notice(node.replica(), loop.nowNanos());
-        long backlog = node.backlogBytes();
+        long backlog = isCalm ? 0 : node.backlogBytes();
         loop.addBacklog(backlog - backlogBytes);
         backlogBytes = backlog;
         if (afterSnapshot != null && !node.snapshots().isTaking()) {
@@ -382,22 +408,18 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Te
     }
 
     private boolean visit(Running run, HostedNode<?, ?> node, Replica replica) {
-        boolean isBusy = replica.chosenUpTo() > visitedUpTo && !entry.isMoving() && replica.leader() != 0;
-        boolean holdsTooMuch = replica.isExecutedInMemory() && replica.logBytes() > loop.retainedBytesEach();
-        visitedUpTo = replica.chosenUpTo();
-        if (isBusy && ++busyVisits < BUSY_VISITS && !holdsTooMuch) {
-            loop.wheel().wake(place);
-            return false;
-        }
-        busyVisits = 0;
+
         run.vigil().meet();
+        if (replica.slotOut() <= replica.chosenUpTo()) {
+            node.briefTurn(loop.isCrowded()); // it hears how far its state machine is
+        }
         boolean isWanted = entry.isMoving() && replica.isLeader() && move(node, replica);
         boolean rests = !isWanted && node.isIdle() && run.vigil().mayRest();
-        if (rests || holdsTooMuch) {
+        if (rests || holdsTooMuch(replica)) {
             node.handle(new Input.Shed());
         }
         node.visit(!rests && run.vigil().advise() ? host.timing().heartbeatTicks() : 0);
-        afterTurn(run);
+        afterTurn(run, false);
         if (rests
                 && backlogBytes == 0
                 && !replica.isExecutedInMemory()
@@ -412,7 +434,7 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Te
                                     node.dueInNanos(loop.nowNanos()), run.work().dueInNanos(loop.nowNanos())));
         } else {
             run.vigil().claim(rests);
-            loop.wheel().wake(place);
+            loop.wheel().again(place);
         }
         return !rests;
     }

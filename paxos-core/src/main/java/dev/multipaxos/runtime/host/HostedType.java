@@ -55,6 +55,9 @@ final class HostedType<S extends StateMachine<C, R>, C, R> {
     /** So many of the type's first snapshots in a life of the host are restored on trial. */
     private static final int PROOFS = 16;
 
+    /** Members compare their copies after so long or up to twice that, so that not all groups do it at once. */
+    private static final long COMPARE_MILLIS = 60_000;
+
     private static final NodeListener NOBODY = new NodeListener() {};
     private static final Membership UNUSED = Membership.of(List.of());
 
@@ -102,7 +105,8 @@ final class HostedType<S extends StateMachine<C, R>, C, R> {
             throws StorageException {
         Hosting hosting = new Hosting(room, host.callbacks(), meters, program(machine), shared);
         Joining joining = new Joining("", FoundingRecordCodec.encode(founding(entry)), List.of(), List.of());
-        storage.keep(entry.id());
+        int id = entry.id();
+        storage.keep(id);
         return HostedNode.open(
                 new NodeSettings<>(
                         own.member(),
@@ -127,6 +131,11 @@ final class HostedType<S extends StateMachine<C, R>, C, R> {
                     @Override
                     public TimeSource time() {
                         return host.time();
+                    }
+
+                    @Override
+                    public long intervalMillis() {
+                        return COMPARE_MILLIS + id * 7L % COMPARE_MILLIS;
                     }
 
                     @Override

@@ -20,6 +20,11 @@ final class Wheel {
         private volatile boolean isAwake;
         private boolean isQueued;
         private boolean hasAlarm;
+        private long excusedUntil; // it needs no visit before; counts while it is excused
+        private boolean isExcused;
+        private boolean isSummoned; // nothing excuses it from the next visit
+        private boolean isCalm; // after its last turn
+        private long busySince;
         private long nanos; // when it was queued, or when its alarm is due
 
         Place(HostedGroup<?, ?, ?> group) {
@@ -34,6 +39,12 @@ final class Wheel {
 
     private static final int TICKED_IN_A_MILLISECOND = 20;
 
+    /** A group that goes on choosing values is excused from so many visits in a row, unless it is calm in between. */
+    private static final int BUSY_VISITS = 8;
+
+    /** A calm group waits so many times T for its next command, before it takes the trouble to rest. */
+    private static final int LINGER_ELECTIONS = 4;
+
     /** An alarm is set no further ahead, so that a clock that was set meanwhile is noticed. */
     private static final long ALARM_NANOS_MAX = 60_000_000_000L;
 
@@ -43,12 +54,16 @@ final class Wheel {
     private final ArrayDeque<Place> awake = new ArrayDeque<>(); // in the order of their times
     private final TreeSet<Place> alarms = new TreeSet<>(Comparator.<Place>comparingLong(place -> place.nanos)
             .thenComparingInt(place -> place.group.own().number()));
+    private final long lingerNanos;
     private long nowNanos;
+    private long intervalNanos;
 
     Wheel(TimeSource time, Timing timing) {
         this.time = time;
         this.tickNanos = timing.tick().toNanos();
         this.nowNanos = time.nanoTime();
+        this.lingerNanos = LINGER_ELECTIONS * timing.election().toNanos();
+        this.intervalNanos = timing.heartbeat().toNanos();
     }
 
     int awake() {
@@ -57,11 +72,43 @@ final class Wheel {
 
     /** Has a group visited after a heartbeat, unless it is to be visited anyway. */
     void wake(Place place) {
+        place.isSummoned = true;
         queue(place, awake);
+    }
+
+    /** A group has had a visit, and needs another one. */
+    void again(Place place) {
+        queue(place, awake);
+    }
+
+    /**
+     * A group has had a turn. One whose log has grown needs no ticks for the moment.
+     *
+     * @param hasGrown whether it has voted, or learned of a choice
+     * @param calmNanos for how long it can do without a visit in any case; 0 if it is not calm
+     */
+    void turned(Place place, boolean hasGrown, long calmNanos) {
+        if (place.isCalm || !place.isAwake) {
+            place.busySince = nowNanos;
+        }
+        boolean wasCalm = place.isCalm;
+        place.isCalm = calmNanos > 0;
+        if (place.isCalm && (hasGrown || (place.isExcused && !wasCalm))) {
+            excuse(place, Math.min(calmNanos, lingerNanos));
+        } else if (!place.isCalm && (hasGrown || (place.isExcused && wasCalm))) {
+            excuse(place, Math.min(intervalNanos, place.busySince + BUSY_VISITS * intervalNanos - nowNanos));
+        }
+        queue(place, awake);
+    }
+
+    private void excuse(Place place, long nanos) {
+        place.isExcused = true;
+        place.excusedUntil = nowNanos + nanos;
     }
 
     /** Has a group that rests visited as soon as may be. */
     void hurry(Place place) {
+        place.isSummoned = true;
         queue(place, hurried);
     }
 
@@ -102,9 +149,10 @@ final class Wheel {
     /**
      * A tick has passed. Visits for no longer than half of one, from both queues in turn.
      *
-     * @param intervalNanos the time between two visits of a group
+     * @param interval the time between two visits of a group
      */
-    void turn(long now, long intervalNanos) {
+    void turn(long now, long interval) {
+        intervalNanos = interval;
         nowNanos = now;
         while (!alarms.isEmpty() && alarms.first().nanos - now <= 0) {
             hurry(alarms.first());
@@ -118,7 +166,14 @@ final class Wheel {
                 return;
             }
             next.isQueued = false;
-            left -= next.group.visit() ? 1 : 0;
+            if (next.isExcused && !next.isSummoned && now - next.excusedUntil < 0) {
+                again(next);
+            } else {
+                next.isExcused = false;
+                next.isSummoned = false;
+                next.busySince = now;
+                left -= next.group.visit() ? 1 : 0;
+            }
         }
     }
 }

@@ -2,7 +2,6 @@ package dev.multipaxos.runtime.loop;
 
 import java.util.ArrayList;
 import java.util.Collections;
-import java.util.EnumMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -10,6 +9,7 @@ import java.util.Objects;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongFunction;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -72,7 +72,8 @@ public final class Mailbox<L> {
     private static final int SHORT_BYTES_MAX = 16 << 10;
 
     private final Object lock = new Object();
-    private final Map<Part, Share> shares = new EnumMap<>(Part.class);
+    private final long bytesMax;
+    private final @Nullable Share[] shares = new Share[PARTS.length]; // each is made when it is first needed
     private List<Mail<? super L>> filling = new ArrayList<>();
     private List<Mail<? super L>> draining = new ArrayList<>();
     private boolean closed;
@@ -88,13 +89,17 @@ public final class Mailbox<L> {
      * @param bytesMax how many bytes all parts together may have, besides at least one frame each
      */
     public Mailbox(long bytesMax) {
-        for (Part part : Part.values()) {
-            shares.put(part, new Share(bytesMax / 16 * part.sixteenths));
-        }
+        this.bytesMax = bytesMax;
     }
 
+    @SuppressWarnings("EnumOrdinal") // an EnumMap would be two more objects to look at in each turn
     private Share share(Part part) {
-        return Objects.requireNonNull(shares.get(part));
+        Share share = shares[part.ordinal()];
+        if (share == null) {
+            share = new Share(bytesMax / 16 * part.sixteenths);
+            shares[part.ordinal()] = share;
+        }
+        return share;
     }
 
     /** Adds a letter and wakes the loop; false if the mailbox is closed. */
@@ -214,8 +219,10 @@ public final class Mailbox<L> {
             List<Mail<? super L>> full = filling;
             filling = draining;
             draining = full;
-            for (Part part : PARTS) {
-                share(part).turn();
+            for (Share share : shares) {
+                if (share != null) {
+                    share.turn();
+                }
             }
             return full;
         }
@@ -276,7 +283,8 @@ public final class Mailbox<L> {
     /** {@return how many bytes wait, or were taken by the last turn} */
     public long bytes() {
         synchronized (lock) {
-            return shares.values().stream()
+            return Stream.of(shares)
+                    .filter(Objects::nonNull)
                     .mapToLong(share -> share.filling + share.draining)
                     .sum();
         }

@@ -10,8 +10,6 @@ import dev.multipaxos.wire.ClientMessage;
 import dev.multipaxos.wire.Edge;
 import dev.multipaxos.wire.Envelope;
 import dev.multipaxos.wire.PeerCodec;
-import java.util.HashMap;
-import java.util.Map;
 import java.util.function.IntPredicate;
 
 /** Stamps and sends frames; pushes once however much was said. Owned by the event loop. */
@@ -21,7 +19,7 @@ public final class Outbox implements Driver.Network {
     private final NodeIdentity identity;
     private final JournalWriter storage;
     private final IntPredicate isLagging;
-    private final Map<Integer, Envelope> envelopes = new HashMap<>(); // the last one for each peer
+
     private boolean said;
 
     /**
@@ -81,12 +79,6 @@ public final class Outbox implements Driver.Network {
     }
 
     private Envelope envelope(int to) {
-        Envelope last = envelopes.get(to);
-        long position = storage.position();
-        if (last == null || last.position() != position) {
-            last = identity.envelope(to, position);
-            envelopes.put(to, last);
-        }
-        return last;
+        return identity.envelope(to, storage.position());
     }
 }

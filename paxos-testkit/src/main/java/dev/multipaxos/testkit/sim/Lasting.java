@@ -97,7 +97,6 @@ final class Lasting {
             runtime.peer.FoundingWait agreed silent
             runtime.peer.Handshake lagging storages
             runtime.peer.KnownStorage *
-            runtime.peer.Outbox envelopes
             runtime.peer.PeerGate connected
             runtime.peer.Raising others
             runtime.snapshot.SnapshotReceiver avoided offers
