@@ -1,0 +1,88 @@
+package peerbench;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+
+/** Holds what the command line asks for. */
+record GroupsPlan(List<GroupsSystem> systems, List<String> steps, Map<String, String> settings) {
+    static final int OUTSTANDING = 4_096;
+
+    private static final List<String> STEPS = List.of("rest", "all", "one", "restart", "kill", "replace");
+    private static final List<String> COMPARISON = List.of(
+            "node",
+            "host:groups=1",
+            "host:groups=100",
+            "host:groups=1000",
+            "host:groups=10000",
+            "jraft:groups=1",
+            "jraft:groups=100",
+            "jraft:groups=1000");
+    private static final Map<String, String> DEFAULTS = Map.of(
+            "steps", String.join(",", STEPS),
+            "warmup", "12",
+            "measure", "4",
+            "rounds", "3",
+            "patience", "45",
+            "memory", "4096",
+            "jvm", "-Xms512m -Xmx2g",
+            "classes", "",
+            "results", "target/results.txt");
+
+    /** Says in an {@link IllegalArgumentException} which word cannot be meant, before anything is started. */
+    static GroupsPlan parse(List<String> words) {
+        Map<String, String> settings = new TreeMap<>(DEFAULTS);
+        List<String> systems = new ArrayList<>();
+        for (String word : words) {
+            if (word.startsWith("--")) {
+                String[] setting = word.substring(2).split("=", 2);
+                require(
+                        setting.length == 2 && DEFAULTS.containsKey(setting[0]),
+                        word + " is no setting. There are, with their defaults: " + new TreeMap<>(DEFAULTS));
+                settings.put(setting[0], setting[1].strip());
+            } else {
+                systems.add(word);
+            }
+        }
+        for (String key : List.of("warmup", "measure", "patience")) {
+            require(settings.get(key).matches("\\d{1,4}(\\.\\d+)?"), "--" + key + " takes seconds, such as 0.5 or 15");
+        }
+        for (String key : List.of("rounds", "memory")) {
+            require(settings.get(key).matches("[1-9]\\d{0,6}"), "--" + key + " takes a whole number above 0");
+        }
+        return new GroupsPlan(
+                (systems.isEmpty() ? COMPARISON : systems)
+                        .stream().map(GroupsSystem::parse).toList(),
+                steps(settings.get("steps")),
+                settings);
+    }
+
+    private static List<String> steps(String text) {
+        List<String> steps = List.of(text.split(","));
+        require(
+                STEPS.containsAll(steps) && Set.copyOf(steps).size() == steps.size(),
+                "--steps takes some of " + STEPS + ", each once");
+        List<String> last =
+                steps.stream().dropWhile(step -> !step.matches("kill|replace")).toList();
+        require(
+                String.join(",", last).matches("(kill(,replace)?)?"),
+                "only replace can follow kill, and it needs kill");
+        return steps;
+    }
+
+    private static void require(boolean condition, String otherwise) {
+        if (!condition) {
+            throw new IllegalArgumentException(otherwise);
+        }
+    }
+
+    String text(String setting) {
+        return settings.get(setting);
+    }
+
+    double number(String setting) {
+        return Double.parseDouble(text(setting));
+    }
+}

@@ -1,0 +1,298 @@
+package peerbench;
+
+import static peerbench.GroupsCluster.now;
+import static peerbench.GroupsPlan.OUTSTANDING;
+import static peerbench.Results.put;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.TimeUnit;
+import java.util.function.IntFunction;
+import java.util.function.LongToDoubleFunction;
+import java.util.stream.DoubleStream;
+import java.util.stream.IntStream;
+
+/** Takes one cluster through the steps. Each puts what it has measured into a row. */
+final class GroupsSteps {
+    private static final double MIB = 1 << 20;
+    private static final int NEWCOMER = Groups.Place.FOUNDERS + 1;
+    private static final double WARM_UP_SLICE_SECONDS = 3;
+    private static final double CALM_DOWN_SECONDS = 5;
+
+    private final GroupsSystem system;
+    private final GroupsPlan plan;
+    private final GroupsCluster cluster;
+    private final List<Integer> all;
+    private final Ledger ledger;
+    private boolean warm;
+    private int dead;
+
+    GroupsSteps(GroupsSystem system, GroupsPlan plan, GroupsCluster cluster) {
+        this.system = system;
+        this.plan = plan;
+        this.cluster = cluster;
+        all = IntStream.range(0, system.groups()).boxed().toList();
+        ledger = new Ledger(system.groups());
+    }
+
+    void take(String step, Map<String, String> row) throws Exception {
+        allow(0);
+        switch (step) {
+            case "create" -> create(row);
+            case "rest" -> rest(row);
+            case "all" -> load(system.groups(), row);
+            case "one" -> load(1, row);
+            case "restart" -> restart(row);
+            case "kill" -> kill(row);
+            case "replace" -> replace(row);
+            default -> throw new IllegalArgumentException(step);
+        }
+        allow(0);
+        tally(row);
+    }
+
+    /** Collects what has come of the calls since the last time, which a process must tell before it ends. */
+    private void tally(Map<String, String> row) throws Exception {
+        List<Map<String, String>> tallies = cluster.askAll("tally");
+        tallies.forEach(
+                tally -> ledger.add(Numbers.longs(tally.get("acknowledged")), Numbers.longs(tally.get("doubtful"))));
+        put(
+                row,
+                "failed",
+                Double.parseDouble(row.getOrDefault("failed", "0"))
+                        + values(tallies, "failed").sum());
+    }
+
+    private void allow(double plannedSeconds) {
+        cluster.allow(plannedSeconds + plan.number("patience"));
+    }
+
+    private void create(Map<String, String> row) throws Exception {
+        cluster.start(1, 2, 3);
+        Stopwatch watch = new Stopwatch();
+        cluster.askAll("create");
+        untilChosen(all);
+        watch.stop(row);
+    }
+
+    private void rest(Map<String, String> row) throws Exception {
+        allow(plan.number("measure"));
+        calmDown(row);
+        put(row, "heapmib", mean(values(cluster.askAll("heap"), "bytes")) / MIB);
+        sleep(1);
+        Stopwatch watch = new Stopwatch();
+        Map<Path, Long> before = threadNanos();
+        sleep(plan.number("measure"));
+        double seconds = watch.stop(row);
+        double nanos = threadNanos().entrySet().stream()
+                .mapToLong(thread -> thread.getValue() - before.getOrDefault(thread.getKey(), 0L))
+                .sum();
+        put(row, "idlepercent", before.isEmpty() ? Double.NaN : 100 * nanos / 1e9 / seconds / Groups.Place.FOUNDERS);
+        put(row, "threads", perProcess(Kernel::threads));
+        put(row, "rssmib", perProcess(Kernel::residentMiB));
+    }
+
+    private Map<Path, Long> threadNanos() throws IOException {
+        Map<Path, Long> nanos = new HashMap<>();
+        for (long pid : cluster.pids()) {
+            nanos.putAll(Kernel.threadNanos(pid));
+        }
+        return nanos;
+    }
+
+    private void calmDown(Map<String, String> row) throws Exception {
+        double until = now() + CALM_DOWN_SECONDS;
+        double awake;
+        do {
+            sleep(0.5);
+            awake = mean(values(cluster.askAll("awake"), "awake"));
+        } while (awake > 0 && now() < until);
+        put(row, "awake", system.isHost() ? awake : Double.NaN);
+    }
+
+    /** Loads the first so many groups. */
+    private void load(int groups, Map<String, String> row) throws Exception {
+        double warmUp = plan.number("warmup") / (warm ? 4 : 1);
+        warm = true;
+        allow(warmUp + plan.number("measure"));
+        // Leaders move under load, so the load is dealt out anew now and then, and last shortly before it is measured.
+        double lead = Math.min(1, warmUp);
+        for (double until = now() + warmUp - lead; now() < until; ) {
+            begin(groups);
+            sleep(Math.min(WARM_UP_SLICE_SECONDS, until - now()));
+            cluster.askAll("stop");
+        }
+        List<List<Integer>> led = begin(groups);
+        sleep(lead);
+        measure(row);
+        List<List<Integer>> ledNow = led(groups);
+        cluster.askAll("stop");
+        long stayed = IntStream.range(0, led.size())
+                .mapToLong(rank -> led.get(rank).stream()
+                        .filter(new HashSet<>(ledNow.get(rank))::contains)
+                        .count())
+                .sum();
+        row.put("led", Numbers.join(led.stream().map(List::size)));
+        put(row, "newleaders", groups - stayed);
+    }
+
+    private List<List<Integer>> begin(int groups) throws Exception {
+        List<List<Integer>> led = untilLed(groups);
+        long before = 0;
+        for (int rank = 0; rank < led.size(); rank++) {
+            List<Integer> own = led.get(rank);
+            long share = (before + own.size()) * OUTSTANDING / groups - before * OUTSTANDING / groups;
+            before += own.size();
+            if (!own.isEmpty()) {
+                cluster.ask(cluster.ids().get(rank), "load " + Math.max(1, share) + " " + Numbers.join(own.stream()));
+            }
+        }
+        return led;
+    }
+
+    private void measure(Map<String, String> row) throws Exception {
+        cluster.askAll("stretch");
+        Stopwatch watch = new Stopwatch();
+        double written = perProcess(Kernel::writtenBytes);
+        sleep(plan.number("measure"));
+        List<Map<String, String>> stretches = cluster.askAll("stretch");
+        double perSecond = values(stretches, "ops").sum();
+        double commands = perSecond * watch.stop(row);
+        put(row, "ops", perSecond);
+        put(row, "cpuus", watch.cpuSeconds() * 1e6 / commands);
+        put(row, "p99ms", values(stretches, "p99us").max().orElseThrow() / 1e3);
+        put(row, "writtenbytes", (perProcess(Kernel::writtenBytes) - written) / commands);
+        put(row, "directorymib", cluster.largestDirectoryBytes() / MIB);
+    }
+
+    private void restart(Map<String, String> row) throws Exception {
+        double closing = now();
+        cluster.askAll("close");
+        put(row, "closeseconds", now() - closing);
+        put(row, "directorymib", cluster.largestDirectoryBytes() / MIB);
+        cluster.end();
+        warm = false;
+        allow(0);
+        Stopwatch watch = new Stopwatch();
+        cluster.start(1, 2, 3);
+        cluster.askAll("reopen");
+        untilChosen(all);
+        watch.stop(row);
+    }
+
+    private void kill(Map<String, String> row) throws Exception {
+        if (!system.isJRaft()) {
+            // A member that still executes its log after a restart would add that to the time of the election.
+            cluster.askAll("touch " + Numbers.join(all.stream()));
+            tally(row);
+        }
+        calmDown(row);
+        List<List<Integer>> led = untilLed(system.groups());
+        List<Integer> orphans = Collections.max(led, Comparator.comparingInt(List::size));
+        dead = cluster.ids().get(led.indexOf(orphans));
+        Stopwatch watch = new Stopwatch();
+        cluster.kill(dead);
+        untilChosen(orphans);
+        watch.stop(row);
+        put(row, "groups", orphans.size());
+        // Those that have only lost a follower must go on too.
+        untilChosen(all);
+    }
+
+    private void replace(Map<String, String> row) throws Exception {
+        int survivor = cluster.ids().get(0);
+        double joining = now();
+        cluster.start(NEWCOMER);
+        while (!Boolean.parseBoolean(cluster.ask(survivor, "knows " + NEWCOMER).get("knows"))) {
+            sleep(0.05);
+        }
+        put(row, "joinseconds", now() - joining);
+        allow(system.groups() / 100.0);
+        Stopwatch watch = new Stopwatch();
+        row.put("groups", cluster.ask(survivor, "retire " + dead).get("moved"));
+        watch.stop(row);
+        allow(0);
+        ledger.check(Numbers.longs(cluster.ask(NEWCOMER, "counts").get("counts")));
+        put(row, "doubtful", ledger.doubtful());
+    }
+
+    /** Has each group choose a command. Our members pass one on to their leader; with JRaft all three must try. */
+    private void untilChosen(List<Integer> groups) throws Exception {
+        Set<Integer> left = new TreeSet<>(groups);
+        int processes = cluster.ids().size();
+        while (true) {
+            IntFunction<String> lines = rank -> "touch "
+                    + Numbers.join(left.stream().filter(group -> system.isJRaft() || group % processes == rank));
+            for (Map<String, String> answer : cluster.askEach(lines)) {
+                Numbers.ints(answer.get("groups")).forEach(left::remove);
+            }
+            if (left.isEmpty()) {
+                return;
+            }
+            sleep(0.01);
+        }
+    }
+
+    /** Tells which of the first so many groups each process leads. */
+    private List<List<Integer>> led(int groups) throws Exception {
+        Set<Integer> taken = new HashSet<>();
+        return cluster.askAll("led").stream()
+                .map(answer -> Numbers.ints(answer.get("groups")).stream()
+                        .filter(group -> group < groups && taken.add(group))
+                        .toList())
+                .toList();
+    }
+
+    private List<List<Integer>> untilLed(int groups) throws Exception {
+        while (true) {
+            List<List<Integer>> led = led(groups);
+            if (led.stream().mapToInt(List::size).sum() == groups) {
+                return led;
+            }
+            sleep(0.05);
+        }
+    }
+
+    private double perProcess(LongToDoubleFunction figure) {
+        return mean(Arrays.stream(cluster.pids()).mapToDouble(figure));
+    }
+
+    private static DoubleStream values(List<Map<String, String>> answers, String key) {
+        return answers.stream().mapToDouble(answer -> Double.parseDouble(answer.get(key)));
+    }
+
+    private static double mean(DoubleStream values) {
+        return values.average().orElseThrow();
+    }
+
+    private static void sleep(double seconds) throws InterruptedException {
+        TimeUnit.MICROSECONDS.sleep((long) (seconds * 1e6));
+    }
+
+    /** Measures time, and what the cluster and the rest of the machine burn in it. */
+    private final class Stopwatch {
+        private final double own = cluster.cpuSeconds();
+        private final double machine = Proc.machineCpuSeconds();
+        private final double began = now();
+
+        double cpuSeconds() {
+            return cluster.cpuSeconds() - own;
+        }
+
+        double stop(Map<String, String> row) {
+            double seconds = now() - began;
+            put(row, "seconds", seconds);
+            put(row, "othercpu", Math.max(0, Proc.machineCpuSeconds() - machine - cpuSeconds()) / seconds);
+            return seconds;
+        }
+    }
+}

@@ -1,0 +1,62 @@
+package peerbench;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.stream.Stream;
+
+/** Reads what Linux knows of a process. What it does not tell is NaN. */
+final class Kernel {
+    static final String WATCHDOG = "bench-watchdog";
+
+    private Kernel() {}
+
+    static double residentMiB(long pid) {
+        return field(pid, "status", "VmRSS:") / 1024;
+    }
+
+    static double threads(long pid) {
+        return field(pid, "status", "Threads:");
+    }
+
+    static double writtenBytes(long pid) {
+        return field(pid, "io", "write_bytes:");
+    }
+
+    private static double field(long pid, String file, String name) {
+        return read(Path.of("/proc/" + pid, file))
+                .lines()
+                .filter(line -> line.startsWith(name))
+                .mapToDouble(line -> Long.parseLong(line.replaceAll("\\D", "")))
+                .findFirst()
+                .orElse(Double.NaN);
+    }
+
+    /**
+     * Tells how long each thread has run, but for the compilers and our watchdog. The time of a whole process is
+     * counted in ticks of 10 ms, which is too coarse for an idle one.
+     */
+    static Map<Path, Long> threadNanos(long pid) throws IOException {
+        Map<Path, Long> nanos = new HashMap<>();
+        try (Stream<Path> threads = Files.list(Path.of("/proc/" + pid, "task"))) {
+            threads.forEach(thread -> {
+                String name = read(thread.resolve("comm"));
+                String times = read(thread.resolve("schedstat"));
+                if (!times.isEmpty() && !name.contains("CompilerThre") && !name.startsWith(WATCHDOG)) {
+                    nanos.put(thread, Long.parseLong(times.split(" ")[0]));
+                }
+            });
+        }
+        return nanos;
+    }
+
+    private static String read(Path file) {
+        try {
+            return Files.readString(file);
+        } catch (IOException ended) {
+            return "";
+        }
+    }
+}
