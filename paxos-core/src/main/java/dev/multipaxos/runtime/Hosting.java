@@ -20,8 +20,12 @@ public record Hosting(Room room, Callbacks callbacks, Meters meters, Program pro
     /** What concerns all groups alike. */
     public interface Host {
 
-        /** {@return whether so much waits for the disk or the state machines that no group may take more values; loop only} */
-        boolean isBehind();
+        /**
+         * {@return whether so much waits in all groups together that this one must not take more values; loop only}
+         *
+         * @param ownApplyBytes what waits for its own state machine
+         */
+        boolean isBehind(long ownApplyBytes);
 
         /** {@return for how long the write to the journal lasts that is under way, in nanoseconds; 0 if there is none} */
         long writingNanos();

@@ -49,7 +49,7 @@ final class Intake {
         return room.isShort()
                 || parts.storage().backlogBytes() > backlogBytesMax
                 || parts.apply().backlogBytes() > backlogBytesMax
-                || (host != null && host.isBehind());
+                || (host != null && host.isBehind(parts.apply().backlogBytes()));
     }
 
     /** {@return whether the disk takes no more commands} */

@@ -10,6 +10,7 @@ import dev.multipaxos.Consistency;
 import dev.multipaxos.GroupStatus;
 import dev.multipaxos.GroupType;
 import dev.multipaxos.HostListener;
+import dev.multipaxos.Member;
 import dev.multipaxos.Membership;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.PaxosGroup;
@@ -120,6 +121,7 @@ class PaxosHostTest {
         PaxosGroup<Counter, Long, Long> group =
                 hosts.get(1).create(COUNTER, "renewed").join();
         group.propose(1L).join();
+        await(() -> hosts.get(1).status().inTouch().size() == 2);
 
         CompletableFuture<Void> renewal = group.move(1, 1);
         await(() ->
@@ -172,6 +174,49 @@ class PaxosHostTest {
     }
 
     @Test
+    void a_host_does_not_delete_a_group_that_the_others_cannot_give_back() {
+        hosts.start(1, 2, 3);
+        hosts.createCounters(2);
+        hosts.stop(3);
+        await(() -> !hosts.get(1).status().inTouch().contains(3));
+
+        assertThatThrownBy(() -> hosts.counter(1, "g1").move(2, 2).join()).hasMessageContaining("no majority");
+        assertSums(2, 2);
+    }
+
+    @Test
+    void a_group_is_also_created_on_a_host_that_has_only_just_joined_a_single_one() {
+        hosts.settings = host -> host.member(1, Membership.of("1=" + hosts.address(1)));
+        hosts.start(1);
+        hosts.createCounters(1);
+        hosts.stop(1);
+        hosts.settings = host -> host.join(new Member(1, hosts.address(1)), hosts.address(1));
+        hosts.start(1);
+        hosts.settings = host -> host;
+        hosts.start(4);
+
+        PaxosGroup<Counter, Long, Long> group =
+                hosts.get(4).create(COUNTER, "later").join();
+
+        assertThat(group.propose(1L).join()).isEqualTo(1);
+        assertThat(group.status().orElseThrow().hosts()).containsExactly(1, 4);
+    }
+
+    @Test
+    void a_state_machine_that_hangs_is_named_and_holds_up_no_other_group() {
+        hosts.start(1, 2, 3);
+        hosts.createCounters(5);
+        CompletableFuture<Long> released = new CompletableFuture<>();
+        CompletableFuture<Long> held = hosts.counter(1, "g4").read(Consistency.LOCAL, counter -> released.join());
+
+        await(() -> hosts.get(1).status().hanging().contains("g4"));
+        assertSums(1, 4);
+
+        released.complete(7L);
+        assertThat(held.join()).isEqualTo(7);
+    }
+
+    @Test
     void a_preferred_host_leads() {
         hosts.start(1, 2, 3);
         hosts.createCounters(6);
@@ -189,9 +234,8 @@ class PaxosHostTest {
                 host -> host.member(1, Membership.of("1=" + hosts.address(1))).types(type);
         hosts.start(1);
 
-        assertThat(hosts.get(1).create(type, "one").join().propose(5L).join()).isEqualTo(5);
         assertThatThrownBy(() ->
-                        hosts.get(1).create(type, "two").join().propose(5L).join())
+                        hosts.get(1).create(type, "one").join().propose(5L).join())
                 .hasMessageContaining("it must make a new one each time");
     }
 
@@ -199,7 +243,8 @@ class PaxosHostTest {
     void a_start_is_refused_without_the_type_of_a_group_and_on_the_directory_of_a_node() {
         hosts.start(1, 2, 3);
         hosts.createCounters(1);
-        hosts.get(1).create(COUNTER, "later").join();
+        hosts.get(1).create(COUNTER, "later").join(); // its slot makes the mark behind the first one durable
+        await(() -> hosts.get(1).status().resting() == 2);
         hosts.stop(1, 2, 3);
         GroupType<Counter, Long, Long> other =
                 GroupType.of("other", name -> new Counter(), Codec.int64(), Codec.int64());

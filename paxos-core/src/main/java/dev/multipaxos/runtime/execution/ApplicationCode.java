@@ -43,7 +43,7 @@ public final class ApplicationCode {
     }
 
     /** {@return whether a thread is in a method of a class, or in what that has called} */
-    static boolean isIn(Thread thread, Class<?> type) {
+    public static boolean isIn(Thread thread, Class<?> type) {
         for (StackTraceElement frame : thread.getStackTrace()) {
             if (frame.getClassName().equals(type.getName())) {
                 return true;

@@ -23,12 +23,16 @@ final class Balance {
     /** So many times T a leader keeps its group, unless another one is preferred. */
     private static final int STAY_ELECTIONS = 40;
 
+    /** What others say of their load is up to a second old, so load that comes to all at once looks uneven at first. */
+    private static final int UNEVEN_LOOKS = 3;
+
     private static final long LEADERLESS_NANOS = 5_000_000_000L;
 
     private final HostParts host;
     private final Peers peers;
     private final long electionNanos;
     private long load;
+    private long unevenLooks; // in a row
 
     Balance(HostParts host, Peers peers) {
         this.host = host;
@@ -57,7 +61,8 @@ final class Balance {
             }
         }
         Map<Integer, Long> loads = takers();
-        boolean isUneven = loads.values().stream().anyMatch(other -> other < MARGIN * load);
+        unevenLooks = loads.values().stream().anyMatch(other -> other < MARGIN * load) ? unevenLooks + 1 : 0;
+        boolean isUneven = unevenLooks >= UNEVEN_LOOKS;
         int left = HAND_OVERS_MAX;
         for (int i = 0; i < led.size() && left > 0; i++) {
             HostedGroup<?, ?, ?> group = led.get(i);

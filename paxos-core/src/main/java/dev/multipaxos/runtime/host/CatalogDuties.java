@@ -14,6 +14,8 @@ import java.util.ArrayDeque;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /**
@@ -22,6 +24,7 @@ import org.slf4j.event.Level;
  */
 final class CatalogDuties implements Tenant {
 
+    private static final Logger LOG = LoggerFactory.getLogger(CatalogDuties.class);
     private static final int REPORTS_AT_ONCE = 1_024;
 
     private final HostLoop loop;
@@ -31,6 +34,7 @@ final class CatalogDuties implements Tenant {
     private final ArrayDeque<CatalogCommand> reports = new ArrayDeque<>();
     private volatile boolean rung = true;
     private int reporting;
+    private String refusal = ""; // of the last change of the hosts
     private boolean hasAnnounced;
     private boolean isCurrent;
     private @Nullable MembershipChange change;
@@ -98,6 +102,12 @@ final class CatalogDuties implements Tenant {
         if (change != null && !change.future().isDone()) {
             return;
         }
+        if (change != null) {
+            sayWhyNot(change.future()
+                    .handle((members, failure) -> failure == null ? "" : failure.getMessage())
+                    .join());
+            change = null;
+        }
         Members members = Members.by(node.calls()::changeMembers);
         if (!register.isMember(host.self()) && !register.isRemoved(host.self())) {
             change = members.add(host.self());
@@ -109,6 +119,13 @@ final class CatalogDuties implements Tenant {
                     .findFirst()
                     .ifPresent(one -> change = members.remove(one.id()));
         }
+    }
+
+    private void sayWhyNot(String why) {
+        if (!why.isEmpty() && !why.equals(refusal)) {
+            LOG.warn("host {} cannot change who the hosts are, and goes on trying: {}", host.self(), why);
+        }
+        refusal = why;
     }
 
     private void announce() {
@@ -144,8 +161,8 @@ final class CatalogDuties implements Tenant {
     }
 
     @Override
-    public boolean isLarge() {
-        return true;
+    public Crew snapshotCrew() {
+        return host.crews().catalog();
     }
 
     @Override

@@ -6,6 +6,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** Threads that do one kind of work for all groups, which take turns. Thread-safe, but for what is the loop's. */
@@ -60,11 +61,17 @@ public final class Crew implements Job {
 
     private final String name;
     private final boolean runsApplicationCode;
+    private final Predicate<Thread> mayTouchStorage;
     private final List<Task> said = new ArrayList<>(); // the loop's
     private final ArrayDeque<Task> queue = new ArrayDeque<>(); // guarded by this
     private boolean finished; // guarded by this
 
     Crew(String name, boolean runsApplicationCode) {
+        this(name, runsApplicationCode, thread -> true);
+    }
+
+    Crew(String name, boolean runsApplicationCode, Predicate<Thread> mayTouchStorage) {
+        this.mayTouchStorage = mayTouchStorage;
         this.name = name;
         this.runsApplicationCode = runsApplicationCode;
     }
@@ -136,5 +143,10 @@ public final class Crew implements Job {
     @Override
     public boolean runsApplicationCode() {
         return runsApplicationCode;
+    }
+
+    @Override
+    public boolean mayTouchStorage(Thread thread) {
+        return mayTouchStorage.test(thread);
     }
 }

@@ -1,6 +1,8 @@
 package dev.multipaxos.runtime.host;
 
 import dev.multipaxos.runtime.HostedNode;
+import dev.multipaxos.runtime.execution.ApplicationCode;
+import dev.multipaxos.runtime.execution.SnapshotRestorer;
 import dev.multipaxos.runtime.loop.NodeThread;
 import java.util.ArrayList;
 import java.util.List;
@@ -20,9 +22,15 @@ import java.util.function.Consumer;
 record Crews(
         Crew apply, Crew catalog, Crew check, Crew catchUp, Crew transfer, Crew smallSnapshots, Crew largeSnapshots) {
 
-    Crews() {
+    /** Where no state machine has a store, one that hangs can touch the storage only while it is opened or restored. */
+    Crews(boolean hasStores) {
         this(
-                new Crew("apply", true),
+                new Crew(
+                        "apply",
+                        true,
+                        thread -> hasStores
+                                || ApplicationCode.isIn(thread, HostedType.class)
+                                || ApplicationCode.isIn(thread, SnapshotRestorer.class)),
                 new Crew("catalog", false),
                 new Crew("check", true),
                 new Crew("catchup", false),

@@ -6,7 +6,6 @@ import dev.multipaxos.wire.GroupEntry.Placement;
 import java.util.ArrayDeque;
 import java.util.Collection;
 import java.util.HashSet;
-import java.util.IdentityHashMap;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Set;
@@ -14,9 +13,14 @@ import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
 
 /** Makes the groups on this host those that the catalog places here. Owned by the loop; any thread may look them up. */
 final class Groups {
+
+    private static final Logger LOG = LoggerFactory.getLogger(Groups.class);
 
     /** So many groups come from other hosts at a time. One that takes longer than its patience goes on, and holds up no other. */
     private static final int ARRIVING_MAX = 256;
@@ -27,8 +31,6 @@ final class Groups {
     private final HostParts host;
     private final Map<String, HostedType<?, ?, ?>> types = new TreeMap<>();
     private final Map<Integer, HostedGroup<?, ?, ?>> byId = new ConcurrentHashMap<>();
-    private final Map<Object, HostedGroup<?, ?, ?>> byMachine = new IdentityHashMap<>(); // guarded by itself
-    private final Map<HostedGroup<?, ?, ?>, Object> machines = new IdentityHashMap<>(); // guarded by byMachine
     private final ArrayDeque<HostedGroup<?, ?, ?>> unfounded = new ArrayDeque<>();
     private final ArrayDeque<HostedGroup<?, ?, ?>> awaited = new ArrayDeque<>();
     private final Map<HostedGroup<?, ?, ?>, Long> arriving = new LinkedHashMap<>(); // since when
@@ -53,21 +55,6 @@ final class Groups {
     @Nullable
     HostedType<?, ?, ?> type(String name) {
         return types.get(name);
-    }
-
-    /** Refuses a state machine that another group has: both logs would be executed with it. Any thread. */
-    void checkUnused(Object machine, HostedGroup<?, ?, ?> group) {
-        synchronized (byMachine) {
-            HostedGroup<?, ?, ?> other = byMachine.get(machine);
-            if (other != null) {
-                throw new IllegalStateException("the factory of type \""
-                        + group.entry().type() + "\" has returned the state machine of group \""
-                        + other.entry().name() + "\" once more: it must make a new one each time");
-            } else if (!group.isStopped()) {
-                byMachine.put(machine, group);
-                machines.put(group, machine);
-            }
-        }
     }
 
     /** Reads what is new in the catalog. */
@@ -125,8 +112,14 @@ final class Groups {
     private void add(GroupEntry entry, Placement own) {
         HostedType<?, ?, ?> type = types.get(entry.type());
         if (type == null) {
-            throw new IllegalStateException("group \"" + entry.name() + "\" on host " + host.self() + " is of type \""
-                    + entry.type() + "\", and this start knows only " + types.keySet() + ": add it with types(…)");
+            String missing = "group \"" + entry.name() + "\" on host " + host.self() + " is of type \"" + entry.type()
+                    + "\", and this start knows only " + types.keySet() + ": add it with types(…)";
+            if (host.journal().has(own.number())) {
+                throw new IllegalStateException(missing);
+            }
+            // It was placed here before the catalog knew of this start.
+            LOG.atLevel(host.herald().level(Level.WARN)).log("{}, or move the group. It does not run here", missing);
+            return;
         }
         HostedGroup<?, ?, ?> group = new HostedGroup<>(loop, type, entry, own);
         byId.put(entry.id(), group);
@@ -159,9 +152,7 @@ final class Groups {
         byId.remove(group.entry().id());
         arriving.remove(group);
         group.stop(null);
-        synchronized (byMachine) {
-            byMachine.remove(machines.remove(group));
-        }
+
         String name = group.entry().name();
         int number = group.own().number();
         host.storage().delete(number, () -> host.herald().tell(listener -> listener.groupLeft(name, number)));

@@ -14,12 +14,15 @@ import dev.multipaxos.wire.CatalogCommand.Answer;
 import dev.multipaxos.wire.GroupEntry;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiFunction;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -38,6 +41,7 @@ public final class HostCalls {
     private final HostParts host;
     private final Catalog catalog;
     private final BooleanSupplier isExecuting;
+    private final Map<String, Integer> early = new ConcurrentHashMap<>(); // calls, by the group that is not open yet
 
     HostCalls(HostLoop loop) {
         this.loop = loop;
@@ -48,8 +52,21 @@ public final class HostCalls {
 
     /** As {@link dev.multipaxos.PaxosHost#create}; with 0 replicas three, or all hosts if these are fewer. */
     public CompletableFuture<Integer> create(GroupType<?, ?, ?> type, String name, int replicas) {
-        int count = replicas > 0 ? replicas : Math.min(REPLICAS, hosts().size());
-        return told(() -> ask(() -> new CatalogCommand.Create(type.name(), name, count, heard())));
+        return told(() -> replicas(replicas)
+                .thenCompose(count -> ask(() -> new CatalogCommand.Create(type.name(), name, count, heard()))));
+    }
+
+    /** Fewer than three are for ever, so hosts count that this one has not read of yet, and those that are joining. */
+    private CompletableFuture<Integer> replicas(int wanted) {
+        if (wanted > 0 || hosts().size() >= REPLICAS) {
+            return CompletableFuture.completedFuture(wanted > 0 ? wanted : REPLICAS);
+        }
+        return current(host.timing().callDeadline())
+                .thenApply(ignored ->
+                        (int) Stream.concat(hosts().stream(), heard().stream().filter(id -> catalog.host(id) == null))
+                                .distinct()
+                                .limit(REPLICAS)
+                                .count());
     }
 
     /** As {@link dev.multipaxos.PaxosHost#remove}. */
@@ -59,7 +76,8 @@ public final class HostCalls {
                         .thenCompose(
                                 id -> until(
                                         id,
-                                        () -> catalog.group(id) == null,
+                                        () -> catalog.group(id) == null
+                                                && loop.groups().get(id) == null,
                                         host.timing().callDeadline(),
                                         () -> "group \"" + name
                                                 + "\" is being removed, and its name is free when most of its hosts have heard that. If they are lost for good, use forceRemove")));
@@ -67,7 +85,9 @@ public final class HostCalls {
 
     /** As {@link dev.multipaxos.PaxosGroup#move}. */
     public CompletableFuture<Integer> move(String name, int from, int to) {
-        return told(() -> ask(() -> new CatalogCommand.Move(name, from, to))
+        return told(() -> current(host.timing().callDeadline())
+                .thenRun(() -> checkRenewal(name, from, to))
+                .thenCompose(ignored -> ask(() -> new CatalogCommand.Move(name, from, to)))
                 .thenCompose(id -> until(
                         id,
                         () -> !isMoving(id),
@@ -76,9 +96,27 @@ public final class HostCalls {
                                 + to)));
     }
 
+    /** A host that gets a group anew deletes it first. Without a majority of the others that would be the group's end. */
+    private void checkRenewal(String name, int from, int to) {
+        GroupEntry entry = catalog.group(name);
+        if (from == to && entry != null) {
+            List<Integer> others = entry.hosts().stream()
+                    .filter(id -> id != from && heard().contains(id))
+                    .toList();
+            if (others.size() < entry.quorums().phase1()) {
+                throw new PaxosException.NotExecuted("host " + from + " does not delete group \"" + name
+                        + "\": of its hosts " + entry.hosts() + " only " + others
+                        + " are in touch besides, which are no majority. Bring the others back first");
+            }
+        }
+    }
+
+    /** The caller's next call must find this host as the catalog describes it. */
     private boolean isMoving(int id) {
         GroupEntry entry = catalog.group(id);
-        return entry != null && entry.isMoving();
+        HostedGroup<?, ?, ?> here = loop.groups().get(id);
+        return (entry != null && entry.isMoving())
+                || (here != null && !here.entry().equals(entry));
     }
 
     /** As {@link dev.multipaxos.PaxosGroup#prefer}. */
@@ -168,13 +206,26 @@ public final class HostCalls {
             return !isPlacedHere(type, name) || (group != null && (group.running() != null || group.failure() != null));
         };
         return told(() -> (isPlacedHere(type, name) ? CompletableFuture.completedFuture(true) : current(deadline))
-                .thenCompose(ignored -> await(isDecided, deadlineNanos))
+                .thenCompose(ignored -> awaitInTurn(name, isDecided, deadlineNanos))
                 .thenComposeAsync(
                         ignored -> call.apply(
                                 open(type, name),
                                 Duration.ofNanos(
                                         Math.max(1, deadlineNanos - host.time().nanoTime()))),
                         host.callbacks()::execute));
+    }
+
+    /** A group that is slow to open takes no more of the room than one that runs. */
+    private CompletableFuture<Boolean> awaitInTurn(String name, BooleanSupplier isDecided, long deadlineNanos) {
+        int most = HostedGroup.callsMax(host.limits());
+        CompletableFuture<Boolean> over = early.merge(name, 1, Integer::sum) > most
+                ? CompletableFuture.failedFuture(
+                        new PaxosException.Overloaded(
+                                most + " calls wait until group \"" + name
+                                        + "\" is open (a quarter of Limits.pendingCalls); the call was not taken, try again later"))
+                : await(isDecided, deadlineNanos);
+        return over.whenComplete(
+                (decided, failure) -> early.computeIfPresent(name, (same, count) -> count == 1 ? null : count - 1));
     }
 
     private boolean isPlacedHere(GroupType<?, ?, ?> type, String name) {

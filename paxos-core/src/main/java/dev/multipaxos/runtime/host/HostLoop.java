@@ -68,7 +68,8 @@ final class HostLoop implements Job, Hosting.Host {
     private boolean isDiskWell = true;
     private long visitNanos; // the time between two visits of a group
     private long wokenEpoch;
-    private long backlogBytes;
+    private long diskBytes; // that wait, of all groups
+    private long applyBytes;
     private DiskSpace.Level room = DiskSpace.Level.PLENTY;
 
     HostLoop(HostParts parts) {
@@ -233,8 +234,9 @@ final class HostLoop implements Job, Hosting.Host {
         return isDiskWell;
     }
 
-    void addBacklog(long bytes) {
-        backlogBytes += bytes;
+    void addBacklog(long forDisk, long forApply) {
+        diskBytes += forDisk;
+        applyBytes += forApply;
     }
 
     /** {@return how many bytes of executed slots a group may keep in memory for members that lag} */
@@ -242,10 +244,11 @@ final class HostLoop implements Job, Hosting.Host {
         return parts.limits().retainedBytes() / (wheel.awake() + 1);
     }
 
-    /** One group alone stops at twice what may be in flight, so it cannot hold up the others. */
+    /** State machines that are slow or hang hold up no group whose own keeps pace. */
     @Override
-    public boolean isBehind() {
-        return backlogBytes > 4 * parts.limits().inFlightBytes();
+    public boolean isBehind(long ownApplyBytes) {
+        long most = 2 * parts.limits().inFlightBytes();
+        return diskBytes > most || (ownApplyBytes > 0 && applyBytes > most);
     }
 
     @Override

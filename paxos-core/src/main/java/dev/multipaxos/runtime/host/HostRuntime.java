@@ -151,7 +151,7 @@ public final class HostRuntime {
             }
         });
         Limits limits = told.limits();
-        Crews crews = new Crews();
+        Crews crews = new Crews(settings.types().stream().anyMatch(GroupType::isStored));
         StorageJob storage = new StorageJob(
                 journal,
                 writers,

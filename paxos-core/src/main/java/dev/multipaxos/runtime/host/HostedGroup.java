@@ -66,7 +66,8 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Te
     private volatile boolean isStopped;
     private volatile @Nullable Throwable failure;
     private @Nullable Runnable afterSnapshot;
-    private long backlogBytes;
+    private long diskBytes; // that wait, as the loop has counted them
+    private long applyBytes;
     private boolean watchesDisk;
     private int reported; // the number of the last move of which the catalog was told
 
@@ -80,12 +81,16 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Te
         this.room = new PartOfRoom(
                 host.room(),
                 entry.name(),
-                Math.max(1, limits.pendingCalls() / SHARE),
+                callsMax(limits),
                 Math.max(limits.frameBytes(), limits.pendingBytes() / SHARE));
         this.view = new GroupView(loop.nowNanos());
     }
 
     // ---- any thread
+
+    static int callsMax(Limits limits) {
+        return Math.max(1, limits.pendingCalls() / SHARE);
+    }
 
     public GroupEntry entry() {
         return entry;
@@ -137,9 +142,10 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Te
     }
 
     @Override
-    public boolean isLarge() {
+    public Crew snapshotCrew() {
         Running now = running;
-        return now != null && now.storage().snapshots().fileBytes() > 0;
+        boolean isLarge = now != null && now.storage().snapshots().fileBytes() > 0;
+        return isLarge ? host.crews().largeSnapshots() : host.crews().smallSnapshots();
     }
 
     @Override
@@ -188,12 +194,13 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Te
     /** Has its state machine made and its log executed, on a thread that may run the application's code. */
     void open() {
         GroupStorage storage = host.journal().part(own.number());
+        storage.name(entry.name());
         host.crews()
                 .apply()
                 .task(this, () -> {
                     if (!isStopped) {
                         S machine = type.make(entry.name(), own.number());
-                        loop.groups().checkUnused(machine, this);
+
                         Open<S, C, R> made = new Open<>(machine, type.open(entry, own, machine, storage, room, loop));
                         storage.opened(this);
                         host.mailbox().add(ignored -> run(made, storage));
@@ -245,7 +252,8 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Te
         stop(cause);
         NodeLog.speakFor(this);
         LOG.error(
-                "it stops on host {}, and the other groups go on. A restart of the host tries again; move({}, {}) gets it anew from its other hosts",
+                "it stops on host {}, and the other groups go on. A restart of the host tries again. If the group"
+                        + " works on a majority of its hosts without this one, move({}, {}) gets it anew from them",
                 own.host(),
                 own.host(),
                 own.host(),
@@ -267,7 +275,7 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Te
             run.work().stop();
             run.vigil().withdraw();
             run.storage().close();
-            loop.addBacklog(-backlogBytes);
+            count(0, 0);
             view.stopped();
             snapshotIsOver();
         }
@@ -370,6 +378,12 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Te
         loop.wheel().turned(place, replica.top() + replica.chosenUpTo() > before, calmNanos);
     }
 
+    private void count(long forDisk, long forApply) {
+        loop.addBacklog(forDisk - diskBytes, forApply - applyBytes);
+        diskBytes = forDisk;
+        applyBytes = forApply;
+    }
+
     private boolean holdsTooMuch(Replica replica) {
         return replica.logBytes() > loop.retainedBytesEach() && replica.isExecutedInMemory();
     }
@@ -384,9 +398,9 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Te
         run.vigil().claim(false);
         run.work().afterTurn(loop.nowNanos());
         view.notice(node.replica(), loop.nowNanos());
-        long backlog = isCalm ? 0 : node.backlogBytes();
-        loop.addBacklog(backlog - backlogBytes);
-        backlogBytes = backlog;
+        count(
+                isCalm ? 0 : node.journal().backlogBytes(),
+                isCalm ? 0 : node.apply().backlogBytes());
         if (afterSnapshot != null && !node.snapshots().isTaking()) {
             snapshotIsOver();
         }
@@ -421,7 +435,7 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Te
         node.visit(!rests && run.vigil().advise() ? host.timing().heartbeatTicks() : 0);
         afterTurn(run, false);
         if (rests
-                && backlogBytes == 0
+                && diskBytes + applyBytes == 0
                 && !replica.isExecutedInMemory()
                 && node.isIdle()
                 && run.vigil().mayRest()) {

@@ -68,6 +68,8 @@ final class HostedType<S extends StateMachine<C, R>, C, R> {
     private final Retention retention;
     private final String cluster;
     private final AtomicInteger proofsLeft = new AtomicInteger(PROOFS);
+    private final MadeMachines made = new MadeMachines();
+    private volatile boolean makesNewOnes;
     private @Nullable Program program; // guarded by this
 
     HostedType(HostParts host, GroupType<S, C, R> type) {
@@ -87,11 +89,24 @@ final class HostedType<S extends StateMachine<C, R>, C, R> {
         return meters;
     }
 
-    /** {@return a new state machine} */
+    /** {@return a new state machine} The first time it asks twice, so that a factory that keeps them is noticed at once. */
     S make(String name, int number) {
+        if (!makesNewOnes && !type.isStored()) {
+            makeOne(name, number);
+        }
+        S machine = makeOne(name, number);
+        makesNewOnes = true;
+        return machine;
+    }
+
+    private S makeOne(String name, int number) {
         S machine = Objects.requireNonNull(
                 type.factory().make(name, number), () -> "the factory of " + type + " returned null");
-        if (machine instanceof DurableStateMachine && !type.isStored()) {
+        if (!made.isNew(machine)) {
+            throw new IllegalStateException(
+                    "the factory of " + type + " has returned a state machine for the second time, which"
+                            + " holds what it has executed before: it must make a new one each time. Look at the state with read(…)");
+        } else if (machine instanceof DurableStateMachine && !type.isStored()) {
             throw new IllegalStateException(
                     machine.getClass().getName() + " has a store of its own, which a later group of the same"
                             + " name would find: describe " + type + " with GroupType.stored(…)");

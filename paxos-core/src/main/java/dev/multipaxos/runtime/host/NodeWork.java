@@ -91,11 +91,9 @@ final class NodeWork {
             executingSinceNanos = 0;
         }
         if (!isSnapshotQueued && node.snapshotJob().hasWork()) {
-            Crew writing = tenant.isLarge()
-                    ? host.crews().largeSnapshots()
-                    : host.crews().smallSnapshots();
+
             isSnapshotQueued = true;
-            writing.task(tenant, this::writeSnapshot).wish();
+            tenant.snapshotCrew().task(tenant, this::writeSnapshot).wish();
         }
     }
 

@@ -11,6 +11,6 @@ interface Tenant extends NodeLog.Speaker {
     /** One of its jobs has thrown: it must stop. */
     void failed(Throwable cause);
 
-    /** {@return whether its last snapshot was a file} */
-    boolean isLarge();
+    /** {@return who writes its next snapshot} */
+    Crew snapshotCrew();
 }

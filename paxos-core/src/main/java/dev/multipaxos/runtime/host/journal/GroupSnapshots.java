@@ -112,7 +112,15 @@ public final class GroupSnapshots implements HostedSnapshots {
 
     @Override
     public @Nullable Id latest(int group) throws StorageException {
-        Id file = files().latest(part.number());
+        Id file = null;
+        try {
+            file = files().latest(part.number());
+        } catch (StorageException e) {
+            fileBytes = Math.max(1, fileBytes); // only another file takes the place of one that is damaged
+            if (small == null) {
+                throw e;
+            }
+        }
         if (file != null) {
             filed(file);
         }

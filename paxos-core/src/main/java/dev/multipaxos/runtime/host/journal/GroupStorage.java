@@ -14,6 +14,8 @@ import dev.multipaxos.wire.StateRecord;
 import dev.multipaxos.wire.WireException;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * One group's part of a {@link SharedJournal}, as its node sees it. It knows all that the group has said and that touches no slot, so
@@ -42,6 +44,8 @@ public final class GroupStorage implements DurableStorage {
 
     static final int READ_BYTES = 1 << 20;
 
+    private static final Logger LOG = LoggerFactory.getLogger(GroupStorage.class);
+
     private final SharedJournal journal;
     private final int number;
     private final GroupSnapshots snapshots;
@@ -49,6 +53,7 @@ public final class GroupStorage implements DurableStorage {
     private volatile @Nullable Owner owner; // null while no node runs
     private volatile @Nullable DamageListener listener;
     private int group;
+    private volatile String name = "";
 
     // guarded by this
     private Ballot promised = Ballot.ZERO; // not below any vote
@@ -64,6 +69,8 @@ public final class GroupStorage implements DurableStorage {
     private long appendedPosition = -1; // the durable end of the journal when the node appended last
     private boolean isOpening = true;
     private boolean isGone;
+    private boolean isDamaged;
+    private boolean hasWarned;
 
     GroupStorage(SharedJournal journal, int number) {
         this.journal = journal;
@@ -179,6 +186,11 @@ public final class GroupStorage implements DurableStorage {
         visitor.record(group, RecordCodec.kind(record), 0, 0, RecordCodec.head(record));
     }
 
+    /** Says how the group is called, for messages. */
+    public void name(String ofGroup) {
+        name = ofGroup;
+    }
+
     /** The node has opened it. From now on only the storage thread appends. */
     public synchronized void opened(Owner by) {
         isOpening = false;
@@ -265,6 +277,7 @@ public final class GroupStorage implements DurableStorage {
         if (upTo > obsoleteUpTo) {
             obsoleteUpTo = upTo;
             bytesSinceTrim = 0;
+            isDamaged = false;
         }
     }
 
@@ -283,7 +296,20 @@ public final class GroupStorage implements DurableStorage {
 
     /** {@return whether a snapshot would free something, and cost less than to append a short log again and again} */
     synchronized boolean wantsSnapshot() {
-        return top > obsoleteUpTo && bytesSinceTrim >= Math.min(READ_BYTES, snapshots.fileBytes() / 64);
+        return top > obsoleteUpTo && (isDamaged || bytesSinceTrim >= Math.min(READ_BYTES, snapshots.fileBytes() / 64));
+    }
+
+    /** A part of its log is lost, so nothing but a snapshot can free the segments. */
+    synchronized void cannotBeCopied() {
+        if (isDamaged && !hasWarned) {
+            hasWarned = true;
+            LOG.warn(
+                    "the log of group \"{}\" is damaged in {}, and no snapshot stands for it, so the journal cannot be trimmed."
+                            + " Get the group anew from its other hosts, with move(…) from this host to the same",
+                    name,
+                    journal.storage());
+        }
+        isDamaged = true;
     }
 
     /**
@@ -372,6 +398,7 @@ public final class GroupStorage implements DurableStorage {
     @Override
     public void close() {
         owner = null;
+        held.letGo(); // it may have failed before its replay
     }
 
     @Override

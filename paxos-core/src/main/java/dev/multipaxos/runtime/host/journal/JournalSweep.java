@@ -39,6 +39,8 @@ final class JournalSweep {
     private final List<GroupTrim> trims = new ArrayList<>();
     private @Nullable LogCopy copy;
     private boolean isUnderWay;
+    private boolean isImpatient; // snapshots have not come, so this sweep waits for no more
+    private boolean wasTight; // when the last sweep began
     private long begunPosition;
     private long askedPosition; // when a snapshot was last asked for, or came
     private long askedNanos;
@@ -71,7 +73,7 @@ final class JournalSweep {
 
     /** {@return how much of the journal stays for members that lag} */
     long keepBytes() {
-        return Math.min(retention.keepBytes(), journal.position() - urgentBelow);
+        return isTight() ? 0 : Math.min(retention.keepBytes(), journal.position() - urgentBelow);
     }
 
     void step(long nowNanos) throws StorageException {
@@ -82,6 +84,7 @@ final class JournalSweep {
         boolean waitsTooLong = journal.position() - askedPosition > intervalBytes()
                 || (isTight() && nowNanos - askedNanos > URGENT_NANOS);
         if (waitsTooLong) {
+            isImpatient |= !asked.isEmpty();
             ready.addAll(asked);
             asked.clear();
         }
@@ -113,12 +116,16 @@ final class JournalSweep {
         long urgent = 0;
         if (nowNanos - askedNanos >= URGENT_NANOS) {
             // A sweep that writes more than has come since the last one only fills the disk.
-            boolean mayMakeRoom = isTight() && journal.position() - endedPosition > repeatedBytes + STEP_BYTES;
+            wasTight &= isTight();
+            boolean mayMakeRoom =
+                    isTight() && (!wasTight || journal.position() - endedPosition > repeatedBytes + STEP_BYTES);
             urgent = mayMakeRoom ? journal.position() : journal.takeDamage();
         }
         if (urgent > 0 || journal.position() - begunPosition >= intervalBytes()) {
             journal.sync();
             isUnderWay = true;
+            isImpatient = false;
+            wasTight = isTight();
             urgentBelow = Math.min(urgent, journal.position());
             begunPosition = journal.position();
             repeatedBytes = 0;
@@ -133,7 +140,7 @@ final class JournalSweep {
             ready.add(part);
             return;
         }
-        asked.add(part);
+        (isImpatient ? ready : asked).add(part);
         askedPosition = journal.position();
         askedNanos = nowNanos;
         owner.takeSnapshot(() -> journal.later(() -> {
@@ -156,6 +163,9 @@ final class JournalSweep {
     private void goOn(LogCopy under) throws StorageException {
         repeatedBytes += under.step();
         if (under.isOver()) {
+            if (!under.isWhole()) {
+                under.part().cannotBeCopied();
+            }
             copy = null;
             restate(under.part(), under.isWhole() ? begunPosition : 0);
         }

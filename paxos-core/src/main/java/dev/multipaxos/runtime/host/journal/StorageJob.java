@@ -61,7 +61,10 @@ public final class StorageJob implements Job {
 
     @Override
     public boolean step() throws StorageException {
-        boolean more = sweep.hasWork() || writers.await(isIdle ? LOOK_MILLIS : IDLE_MILLIS);
+        if (sweep.hasWork()) {
+            writers.ring();
+        }
+        boolean more = writers.await(isIdle ? LOOK_MILLIS : IDLE_MILLIS);
         if (more && hasWork()) {
             write();
             sync();
