@@ -44,6 +44,10 @@ final class JRaftGroups implements Groups {
             StorageOptionsFactory.registerRocksDBOptions(
                     RocksDBLogStorage.class,
                     StorageOptionsFactory.getDefaultRocksDBOptions().setAllowFAllocate(false));
+            // And it would fill megabytes of memory with Bloom filters for each.
+            StorageOptionsFactory.registerRocksDBColumnFamilyOptions(
+                    RocksDBLogStorage.class,
+                    StorageOptionsFactory.getDefaultRocksDBColumnFamilyOptions().setMemtablePrefixBloomSizeRatio(0));
         }
         server = new BoltRpcServer(new com.alipay.remoting.rpc.RpcServer(Place.LOOPBACK, place.port(place.id()), true));
         RaftRpcServerFactory.addRaftRequestProcessors(server);
