@@ -14,4 +14,5 @@ fi
 [ -d target/lib ] || { echo "not built yet: ./run.sh build" >&2; exit 2; }
 disk=$(lsblk -no pkname "$(df --output=source . | tail -1)" 2>/dev/null | head -1)
 [ -n "$disk" ] || disk=$(basename "$(df --output=source . | tail -1)")
-exec java -Xms512m -Xmx2g -Ddisk="$disk" -cp 'target/classes:target/lib/*' peerbench.BankRunner "$@"
+exec java -Xms512m -Xmx2g -Dfile.encoding=UTF-8 -Ddisk="$disk" \
+    -cp 'target/classes:target/lib/*' peerbench.BankRunner "$@"

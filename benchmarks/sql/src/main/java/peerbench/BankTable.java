@@ -28,9 +28,9 @@ final class BankTable {
         out.println("|---|---|---|---|---|---|---|---|---|---|---|---|");
         for (List<Map<String, String>> rounds : measurements.values()) {
             Map<String, String> any = rounds.get(0);
-            out.printf(
+            String line = String.format(
                     Locale.ROOT,
-                    "| %s | %s | %s | %d | %.0f (%.0f-%.0f) | %.0f | %.0f | %.1f | %.0f | %.0f | %.0f | %.2f |%n",
+                    "| %s | %s | %s | %d | %.0f (%.0f-%.0f) | %.0f | %.0f | %.1f | %.0f | %.0f | %.0f | %.2f |",
                     any.get("variant"),
                     any.get("version"),
                     any.get("clients"),
@@ -45,6 +45,7 @@ final class BankTable {
                     median(rounds, "cpuus"),
                     median(rounds, "flushps"),
                     max(rounds, "othercpu"));
+            out.println(line.replace("NaN", "–"));
         }
     }
 }

@@ -21,6 +21,10 @@ final class Teller implements AutoCloseable {
         // in the order of their numbers: two transfers between the same accounts never wait for each other in a circle
         read = connection.prepareStatement("SELECT id, balance FROM account WHERE id IN (?, ?) ORDER BY id" + lock);
         change = connection.prepareStatement("UPDATE account SET balance = balance + ? WHERE id = ?");
+        // This has the server prepare both now. MariaDB's driver would send the PREPARE along with the first execution,
+        // in a transaction that Galera may have aborted, and does not cope with a PREPARE that fails there.
+        read.getParameterMetaData();
+        change.getParameterMetaData();
     }
 
     static void openAccounts(Connection connection, int accounts, long balance) throws SQLException {
