@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.spi.DurableStorage.GroupTrim;
 import dev.multipaxos.spi.DurableStorage.Identity;
 import dev.multipaxos.spi.SnapshotStore;
 import dev.multipaxos.spi.StorageException;
@@ -149,6 +150,24 @@ class CrashEnumerationTest {
         life.trim(8);
         life.appendAndSync(slots, 1, 30);
         life.end();
+    }
+
+    @Test
+    void a_sweep_in_which_one_group_leaves_one_is_copied_and_one_is_trimmed() throws Exception {
+        enumerate(400, Spares.AT_ONCE, (life, slots) -> {
+            life.begin();
+            life.restate();
+            life.appendAndSync(slots, 3, 40);
+            life.snapshot(3);
+            for (int i = 0; i < 3; i++) {
+                life.appendAndSync(slots, 2, 1700);
+            }
+            life.sweep(slots.last);
+            life.isKilled();
+            life.begin();
+            assertThat(life.gone).as("records that were trimmed").isPositive();
+            life.end();
+        });
     }
 
     @Test
@@ -396,6 +415,9 @@ class CrashEnumerationTest {
         }
 
         private boolean isObsolete(int at) {
+            if (trimmed.swept() > 0) {
+                return at < trimmed.swept();
+            }
             long slot = appended.get(at).slotTo();
             boolean first = appended.get(at).group() <= trimmed.groups();
             return slot == 0
@@ -412,8 +434,14 @@ class CrashEnumerationTest {
      * @param restatedFrom so many records were appended when it was begun to say again what touches no slot
      * @param groups up to this one, groups may have been trimmed once more
      * @param restatedNow so many records were appended when it was begun to say that again for them
+     * @param swept so many records were appended before a sweep, whose slots concern group 3 only; 0 without one
      */
-    private record Trimmed(long upToAtLeast, long upToAtMost, int restatedFrom, int groups, int restatedNow) {}
+    private record Trimmed(
+            long upToAtLeast, long upToAtMost, int restatedFrom, int groups, int restatedNow, int swept) {
+        Trimmed(long upToAtLeast, long upToAtMost, int restatedFrom, int groups, int restatedNow) {
+            this(upToAtLeast, upToAtMost, restatedFrom, groups, restatedNow, 0);
+        }
+    }
 
     /**
      * Which snapshot of group 1 there is.
@@ -470,7 +498,8 @@ class CrashEnumerationTest {
                 assertThat(identity.storageId()).isEqualTo(last.storageId());
             }
             say(last.with(identity));
-            for (int group = 1; group <= GROUPS; group++) {
+            boolean isSwept = last.trimmed().swept() > 0;
+            for (int group = isSwept ? GROUPS : 1; group <= GROUPS; group++) {
                 assertThat(storage.trimmedUpTo(group))
                         .isBetween(last.trimmed().upToAtLeast(), last.trimmed().upToAtMost());
             }
@@ -480,8 +509,50 @@ class CrashEnumerationTest {
             assertThat(gone + found.size())
                     .isBetween(last.acknowledged(), last.appended().size());
             assertThat(found).isEqualTo(last.appended().subList(gone, gone + found.size()));
+            if (isSwept) {
+                lookAtSweep(found);
+            }
             acknowledged(last.appended().subList(0, gone + found.size()));
             lookAtSnapshot();
+        }
+
+        /** A sweep has happened for all groups or for none, and not before its copies were durable. */
+        private void lookAtSweep(List<Stored> found) {
+            assertThat(storage.trimmedUpTo(2)).isZero();
+            if (storage.trimmedUpTo(3) == 0) {
+                assertThat(storage.trimmedUpTo(1)).isZero();
+                assertThat(gone).isZero();
+            } else {
+                assertThat(storage.trimmedUpTo(1)).isEqualTo(GroupTrim.GONE);
+                assertThat(found).containsAll(copies(last.trimmed().swept()));
+            }
+        }
+
+        /** {@return what group 2 has among the first records, of another kind so that it can be told from them} */
+        private List<Stored> copies(int records) {
+            return last.appended().stream()
+                    .limit(records)
+                    .filter(record -> record.group() == 2)
+                    .map(record -> new Stored(2, 4, record.slotFrom(), record.slotTo(), record.body()))
+                    .toList();
+        }
+
+        /** Group 1 leaves with its snapshot, group 2 is copied, and group 3 is trimmed. */
+        void sweep(long upTo) throws StorageException {
+            int from = last.appended().size();
+            long position = storage.durablePosition();
+            append(copies(from));
+            say(last.with(new Trimmed(0, upTo, 0, 0, 0, from)));
+            storage.trimGroups(
+                    List.of(
+                            new GroupTrim(1, GroupTrim.GONE, position, 0),
+                            new GroupTrim(2, 0, position, position),
+                            new GroupTrim(3, upTo, position, 0)),
+                    0);
+            acknowledged(last.appended());
+            say(last.with(new Trimmed(upTo, upTo, 0, 0, 0, from)));
+            say(last.with(new Snapshotted(last.snapshot().committed(), 0)));
+            storage.snapshots().remove(1);
         }
 
         private void lookAtSnapshot() throws StorageException {
@@ -490,7 +561,7 @@ class CrashEnumerationTest {
             assertThat(slot).isIn(last.snapshot().committed(), last.snapshot().begun());
             if (latest != null) {
                 assertThat(Snapshots.read(storage, latest)).isEqualTo(Snapshotted.content(slot));
-                assertThat(storage.trimmedUpTo(1)).isLessThanOrEqualTo(slot);
+                assertThat(storage.trimmedUpTo(1)).matches(upTo -> upTo <= slot || upTo == GroupTrim.GONE);
                 say(last.with(new Snapshotted(slot, slot)));
             }
         }

@@ -5,6 +5,7 @@ import static dev.multipaxos.storage.Fixture.NODE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.spi.DurableStorage.GroupTrim;
 import dev.multipaxos.spi.DurableStorage.Identity;
 import dev.multipaxos.spi.StorageException;
 import dev.multipaxos.spi.StorageException.Code;
@@ -599,6 +600,47 @@ class RotMatrixTest {
             }
         }
         assertThat(stopped).isGreaterThan(20);
+    }
+
+    /** Whoever heard of that damage and not that the group has gone would run it again. */
+    @Test
+    void a_group_that_has_gone_stays_so_while_damage_names_it_and_is_forgotten_afterwards() throws Exception {
+        Directory directory = new Directory(null);
+        directory.start();
+        Stored.of(3, 1, 100).appendTo(directory.storage);
+        directory.records.add(Stored.of(3, 1, 100));
+        for (int slot = 1; slot < 14; slot += 2) {
+            directory.write(slot, 1900);
+        }
+        long end = directory.durable;
+        directory.storage.trimGroups(List.of(new GroupTrim(3, GroupTrim.GONE, end, 0)), 0);
+        directory.stop();
+        directory.look();
+        SortedMap<String, byte[]> files = directory.copy();
+        directory.headers.forEach((name, header) -> {
+            if (header.logicalStart() == 0) {
+                List<Integer> borders = directory.borders(name);
+                int vote = borders.stream()
+                        .filter(at -> !Directory.isHeader(directory.records(name), at))
+                        .findFirst()
+                        .orElseThrow();
+                Objects.requireNonNull(files.get(name))[vote + 80] ^= 1;
+            }
+        });
+
+        try (FileStorage storage = directory.on(new RecordedDisk(files), Runnable::run, new SplittableRandom(1))) {
+            Fixture.Patient patient = Fixture.startPatiently(storage);
+            assertThat(patient.found).noneMatch(record -> record.group() == 3);
+            assertThat(patient.lost).anyMatch(lost -> lost.group() == 3);
+            storage.trimGroups(List.of(), 0);
+            assertThat(storage.trimmedUpTo(3)).isEqualTo(GroupTrim.GONE);
+
+            storage.trimGroups(List.of(new GroupTrim(1, 14, end, 0), new GroupTrim(2, 14, end, 0)), 0);
+            storage.trimGroups(List.of(), 0);
+            assertThat(storage.trimmedUpTo(3))
+                    .as("the manifest does not grow for ever")
+                    .isZero();
+        }
     }
 
     /** The journal knows better in which life it is: nothing else tells that the manifest is of another time. */

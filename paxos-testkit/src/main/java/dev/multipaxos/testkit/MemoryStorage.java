@@ -396,6 +396,9 @@ public final class MemoryStorage implements DurableStorage {
 
     @Override
     public void trimGroups(List<GroupTrim> wanted, long keepBytes) throws StorageException {
+        if (keepBytes < 0) {
+            throw new IllegalArgumentException(keepBytes + " bytes to keep must not be negative");
+        }
         trim(wanted, ALL_GROUPS, keepBytes);
     }
 

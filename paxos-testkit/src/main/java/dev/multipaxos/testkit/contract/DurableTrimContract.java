@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.multipaxos.spi.DurableStorage;
+import dev.multipaxos.spi.DurableStorage.GroupTrim;
 import dev.multipaxos.testkit.contract.StorageBench.Started;
 import java.util.ArrayList;
 import java.util.List;
@@ -259,5 +260,160 @@ public abstract class DurableTrimContract extends DurableReadContract {
         assertThrows(
                 IllegalArgumentException.class, () -> storage.trim(GROUP, 1, 0, -1), "trim: how much stays at least");
         assertEquals(0, storage.trimmedUpTo(GROUP), "trim: when it is refused, nothing was changed");
+    }
+
+    // ---- many groups at once
+
+    private void assertShort(List<StoredRecord> found, String sentence) {
+        long bytes = found.stream().mapToLong(record -> record.body().length()).sum();
+        assertTrue(bytes <= 2L * segmentBytesMax(), sentence + "; " + bytes + " bytes of records are left");
+    }
+
+    @Test
+    void thousands_of_groups_are_trimmed_at_once_each_to_its_own_slot() throws Exception {
+        StoragePlace place = newPlace();
+        Started started = bench.startForHost(place);
+        List<StoredRecord> needed = new ArrayList<>();
+        List<GroupTrim> trims = new ArrayList<>();
+        for (int group = 1; group <= 5_000; group++) {
+            needed.add(StoredRecord.of(group, group + 1L, 10));
+            trims.add(new GroupTrim(group, group, 0, 0));
+        }
+        started.appendAndSync(needed);
+
+        started.storage().trimGroups(trims, 0);
+        started.storage().trimGroups(List.of(new GroupTrim(OTHER_GROUP, 1, 0, 0)), 0);
+
+        started = bench.restart(started, place);
+        assertSame(needed, started.replayed(), "trimGroups: what is above the slot of its group stays");
+        for (GroupTrim trim : trims) {
+            assertEquals(
+                    trim.upTo(), started.storage().trimmedUpTo(trim.group()), "trimmedUpTo: the highest of each group");
+        }
+    }
+
+    @Test
+    void a_group_whose_slots_were_copied_holds_nothing_before_the_copy() throws Exception {
+        StoragePlace place = newPlace();
+        Started started = bench.startForHost(place);
+        List<StoredRecord> votes = StoredRecord.sequence(OTHER_GROUP, 1, 3, 100);
+        started.appendAndSync(votes);
+        long upTo = last(write(started, GROUP, 1));
+        long from = started.storage().durablePosition();
+        started.append(votes);
+
+        started.storage()
+                .trimGroups(List.of(new GroupTrim(GROUP, upTo, from, 0), new GroupTrim(OTHER_GROUP, 0, from, from)), 0);
+
+        started = bench.restart(started, place);
+        assertShort(started.replayed(), "trimGroups: what was copied goes");
+        assertEquals(0, started.storage().trimmedUpTo(OTHER_GROUP), "trimmedUpTo: a copy trims no slot");
+        assertTrue(started.read(OTHER_GROUP, 1, 3, Long.MAX_VALUE).found().containsAll(votes), "read: finds the copy");
+    }
+
+    @Test
+    void a_copy_stays_when_all_around_it_is_obsolete() throws Exception {
+        StoragePlace place = newPlace();
+        Started started = bench.startForHost(place);
+        restate(started, GROUP);
+        long from = started.storage().durablePosition();
+        StoredRecord copy = StoredRecord.of(OTHER_GROUP, 1, 100);
+        started.append(List.of(copy));
+        long upTo = last(write(started, GROUP, 1));
+        long end = started.storage().durablePosition();
+
+        started.storage()
+                .trimGroups(
+                        List.of(new GroupTrim(GROUP, upTo, end, end), new GroupTrim(OTHER_GROUP, 0, from, from)), 0);
+
+        assertTrue(
+                bench.restart(started, place).replayed().contains(copy),
+                "trimGroups: what lies behind the copiedFrom of its group stays");
+    }
+
+    @Test
+    void a_group_that_has_gone_is_known_as_such_while_any_record_of_it_is_left() throws Exception {
+        StoragePlace place = newPlace();
+        Started started = bench.startForHost(place);
+        restate(started, OTHER_GROUP);
+        write(started, GROUP, 1);
+        long end = started.storage().durablePosition();
+        List<GroupTrim> gone = List.of(
+                new GroupTrim(GROUP, GroupTrim.GONE, end, 0), new GroupTrim(OTHER_GROUP, GroupTrim.GONE, end, 0));
+        started.storage().trimGroups(gone, Long.MAX_VALUE);
+
+        for (long keepBytes : new long[] {Long.MAX_VALUE, 0, 0}) {
+            started.storage().trimGroups(List.of(), keepBytes);
+            started = bench.restart(started, place);
+            for (StoredRecord left : started.replayed()) {
+                assertEquals(
+                        GroupTrim.GONE,
+                        started.storage().trimmedUpTo(left.group()),
+                        "trimmedUpTo: GONE as long as any record of the group is left");
+            }
+        }
+        assertShort(started.replayed(), "trimGroups: a group that has gone holds nothing");
+    }
+
+    @Test
+    void the_bytes_to_keep_for_all_groups_replace_what_a_single_one_has_asked_for() throws Exception {
+        StoragePlace place = newPlace();
+        Started started = bench.startForHost(place);
+        List<StoredRecord> written = write(started, GROUP, 1);
+        long end = started.storage().durablePosition();
+        started.storage().trimGroups(List.of(new GroupTrim(GROUP, last(written), end, end)), Long.MAX_VALUE);
+        started = bench.restart(started, place);
+        assertSame(written, started.replayed(), "trimGroups: the last bytes of the journal stay in any case");
+
+        started.storage().trim(GROUP, last(written), end, Long.MAX_VALUE);
+        started.storage().trimGroups(List.of(), 0);
+
+        assertShort(
+                bench.restart(started, place).replayed(),
+                "trimGroups: keepBytes counts in place of what any group has said");
+    }
+
+    @Test
+    void a_trim_of_many_groups_survives_a_crash_with_what_was_appended_before() throws Exception {
+        StoragePlace place = newPlace();
+        Started started = bench.startForHost(place);
+        StoredRecord vote = StoredRecord.of(OTHER_GROUP, 2, 100);
+        started.append(List.of(vote));
+        write(started, GROUP, 1);
+        long from = started.storage().durablePosition();
+        started.append(List.of(vote));
+
+        started.storage()
+                .trimGroups(
+                        List.of(
+                                new GroupTrim(GROUP, GroupTrim.GONE, from, 0),
+                                new GroupTrim(OTHER_GROUP, 1, from, from)),
+                        0);
+
+        Started after = bench.crash(started, place);
+        assertTrue(after.replayed().contains(vote), "trimGroups: a copy is durable before its original is gone");
+        assertEquals(1, after.storage().trimmedUpTo(OTHER_GROUP), "trimmedUpTo: durable");
+    }
+
+    @Test
+    void a_trim_of_many_groups_is_refused_as_a_whole() throws Exception {
+        DurableStorage storage = bench.startForHost(newPlace()).storage();
+        long beyond = storage.durablePosition() + 1;
+        for (GroupTrim wrong : List.of(
+                new GroupTrim(-1, 1, 0, 0),
+                new GroupTrim(OTHER_GROUP, -1, 0, 0),
+                new GroupTrim(OTHER_GROUP, 1, beyond, 0),
+                new GroupTrim(OTHER_GROUP, 1, 0, beyond),
+                new GroupTrim(OTHER_GROUP, 1, 0, -1))) {
+            assertThrows(
+                    IllegalArgumentException.class,
+                    () -> storage.trimGroups(List.of(new GroupTrim(GROUP, 1, 0, 0), wrong), 0),
+                    "trimGroups: numbers are not negative, and positions durable: " + wrong);
+        }
+        assertThrows(
+                IllegalArgumentException.class,
+                () -> storage.trimGroups(List.of(), -1),
+                "trimGroups: how much stays at least");
+        assertEquals(0, storage.trimmedUpTo(GROUP), "trimGroups: when it is refused, nothing was changed");
     }
 }

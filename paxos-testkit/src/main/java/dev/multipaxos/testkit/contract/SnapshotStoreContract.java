@@ -416,4 +416,36 @@ public abstract class SnapshotStoreContract {
         writer.close();
         reader.close();
     }
+
+    @Test
+    void the_snapshots_of_a_group_that_has_left_go_and_no_others() throws Exception {
+        StoragePlace place = newPlace();
+        Started started = bench.startForHost(place);
+        SnapshotStore store = started.storage().snapshots();
+        SnapshotStore.Id other = commit(store, OTHER_GROUP, 5, content(5, 100));
+        SnapshotStore.Id id = commit(store, GROUP, 5, content(5, 100));
+        try (Writer writer = store.createOnTrial(GROUP, 6)) {
+            writer.commit();
+        }
+
+        store.remove(GROUP);
+        store.remove(GROUP);
+
+        assertNull(store.open(id), "remove: a snapshot that is deleted cannot be opened");
+        store = bench.restart(started, place).storage().snapshots();
+        assertNull(store.latest(GROUP), "remove: deletes all snapshots of the group");
+        assertNull(store.onTrial(GROUP), "remove: deletes the snapshot on trial, too");
+        assertEquals(other, store.latest(OTHER_GROUP), "remove: those of other groups stay");
+    }
+
+    @Test
+    void a_snapshot_that_is_being_read_when_its_group_leaves_goes_with_its_reader() throws Exception {
+        SnapshotStore store = bench.startForHost(newPlace()).storage().snapshots();
+        byte[] content = content(5, 200_000);
+        try (Reader reader = opened(store, commit(store, GROUP, 5, content))) {
+            store.remove(GROUP);
+            assertTrue(Arrays.equals(content, read(reader, 50_000)), "remove: what is being read stays whole");
+        }
+        assertNull(store.latest(GROUP), "remove: a snapshot goes when its last reader closes it");
+    }
 }

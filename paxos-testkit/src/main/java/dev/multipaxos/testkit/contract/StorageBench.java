@@ -2,6 +2,7 @@ package dev.multipaxos.testkit.contract;
 
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.spi.DurableStorage;
@@ -49,6 +50,13 @@ final class StorageBench {
         Identity identity = storage.open(NODE, FOUNDING);
         opened.add(storage);
         return new Started(storage, identity, replay(storage));
+    }
+
+    /** Starts, and aborts the test if the storage is for single nodes only. */
+    Started startForHost(StoragePlace place) throws Exception {
+        Started started = start(place);
+        assumeTrue(started.storage().trimsGroups(), "this storage does not trim many groups at once");
+        return started;
     }
 
     /** {@return a storage that is open, its journal not replayed} */
