@@ -54,6 +54,9 @@ final class StoragePast implements Past {
         } catch (WireException e) {
             throw new IOException(storage + ": " + e.getMessage(), e);
         }
+        if (founding.group() == FoundingRecord.CATALOG) {
+            throw new IOException(storage + " belongs to a PaxosHost: only that of a PaxosNode can be recovered");
+        }
         this.node = storage.node();
         this.group = founding.group();
         storage.open(node, stored);

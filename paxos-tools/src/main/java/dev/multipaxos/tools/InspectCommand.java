@@ -1,6 +1,7 @@
 package dev.multipaxos.tools;
 
 import com.fasterxml.jackson.core.JsonGenerator;
+import dev.multipaxos.spi.DurableStorage.GroupTrim;
 import dev.multipaxos.tools.Summary.Group;
 import dev.multipaxos.tools.Summary.Identity;
 import dev.multipaxos.tools.Summary.Listed;
@@ -45,7 +46,9 @@ final class InspectCommand extends DirectoryCommand {
             out.println("node " + identity.node() + ", storage " + Long.toHexString(identity.storageId()));
             FoundingRecord founding = identity.founding();
             if (founding != null) {
-                out.println("founded as group " + founding.group() + ", alpha " + founding.alpha() + ", quorums "
+                String kind = founding.group() == FoundingRecord.CATALOG ? "a PaxosHost, whose catalog is " : "";
+                out.println("founded as " + kind + "group " + founding.group() + ", alpha " + founding.alpha()
+                        + ", quorums "
                         + founding.phase1() + " and " + founding.phase2()
                         + (founding.quorumSystem().equals(FoundingRecord.ZONES) ? " of the zones" : ""));
                 founding.members()
@@ -68,7 +71,7 @@ final class InspectCommand extends DirectoryCommand {
             Group group = entry.getValue();
             out.println("group " + entry.getKey() + ": promised " + group.promisedRound + "." + group.promisedNode
                     + ", chosen up to slot " + group.chosenUpTo
-                    + (group.trimmedUpTo > 0 ? ", trimmed up to slot " + group.trimmedUpTo : "") + ", " + group.records
+                    + trimmed(group.trimmedUpTo) + ", " + group.records
                     + " records"
                     + slots(group.slotFrom, group.slotTo));
             for (Pinned pinned : group.pinned.values()) {
@@ -85,6 +88,13 @@ final class InspectCommand extends DirectoryCommand {
         summary.keys()
                 .forEach((key, files) -> output().line("key '" + key + "' is needed for " + String.join(", ", files)));
         summary.damage().forEach(damage -> out.println("DAMAGED: " + damage));
+    }
+
+    private static String trimmed(long upTo) {
+        if (upTo == GroupTrim.GONE) {
+            return ", has left this host";
+        }
+        return upTo > 0 ? ", trimmed up to slot " + upTo : "";
     }
 
     private static String slots(long from, long to) {

@@ -6,7 +6,9 @@ import dev.multipaxos.core.Value;
 import dev.multipaxos.wire.LeaseLimit;
 import dev.multipaxos.wire.Pinned;
 import dev.multipaxos.wire.RecordCodec;
+import dev.multipaxos.wire.Requirement;
 import dev.multipaxos.wire.RuntimeRecord;
+import dev.multipaxos.wire.StateRecord;
 import dev.multipaxos.wire.WireException;
 import org.jspecify.annotations.Nullable;
 
@@ -15,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param kind its kind, as the protocol calls it
  * @param detail what it says besides slot and value; empty if nothing
- * @param value the commands of its value; null if it has none
+ * @param value the commands of its value, or the content of a snapshot; null if it has none
  * @param chosenUpTo the prefix that it says is chosen; -1 if it says nothing of that
  * @param pinned the peer that it pins; null if it pins none
  */
@@ -27,7 +29,12 @@ record RecordText(
         @Nullable Pinned pinned) {
 
     static RecordText of(int kind, Bytes body) throws WireException {
-        if (RecordCodec.isRuntimes(kind)) {
+        if (kind == RecordCodec.STATE) {
+            StateRecord state = StateRecord.decode(body);
+            return new RecordText("State", "up to slot " + state.slot(), state.content(), state.slot(), null);
+        } else if (kind == RecordCodec.REFUSAL) {
+            return new RecordText("Refusal", Requirement.decode(body).refusal(), null, -1, null);
+        } else if (RecordCodec.isRuntimes(kind)) {
             RuntimeRecord record = RecordCodec.decodeRuntimes(kind, body);
             if (record instanceof Pinned pinned) {
                 String detail = "node " + pinned.node() + ", storage " + Long.toHexString(pinned.storageId());

@@ -56,6 +56,11 @@ final class Survivor implements DirectoryVisitor {
         } catch (WireException e) {
             damaged++;
         }
+        if (founding != null && founding.group() == FoundingRecord.CATALOG) {
+            throw new CommandFailed(
+                    CommandFailed.USAGE,
+                    directory + " belongs to a PaxosHost: only the directory of a PaxosNode can be recovered");
+        }
     }
 
     @Override

@@ -1,0 +1,72 @@
+package dev.multipaxos.tools;
+
+import static dev.multipaxos.tools.Said.paxos;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.operator.Restoration;
+import dev.multipaxos.spi.DurableStorage.GroupTrim;
+import dev.multipaxos.storage.FileStorage;
+import dev.multipaxos.wire.FoundingRecord;
+import dev.multipaxos.wire.FoundingRecordCodec;
+import dev.multipaxos.wire.Levels;
+import dev.multipaxos.wire.RecordCodec;
+import dev.multipaxos.wire.Requirement;
+import dev.multipaxos.wire.StateRecord;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Looks into the directory of a host. */
+class HostDirectoryTest {
+
+    @TempDir
+    private Path directory;
+
+    @BeforeEach
+    void write() throws IOException {
+        FoundingRecord founding = new FoundingRecord(
+                FoundingRecord.CATALOG,
+                32,
+                1 << 20,
+                4 << 20,
+                "majority",
+                1,
+                1,
+                List.of(new FoundingRecord.Founder(1, "h1:7101")));
+        try (FileStorage storage = FileStorage.at(directory).withSegmentBytes(FileStorage.SEGMENT_BYTES_MIN)) {
+            storage.open(1, FoundingRecordCodec.encode(founding));
+            storage.replay((group, kind, from, to, body) -> {});
+            Bytes state = new StateRecord(7, Bytes.utf8("state")).encode();
+            Bytes refusal = new Requirement(Levels.NONE, "its copy differs", true).encode();
+            storage.append(1, RecordCodec.STATE, 0, 0, 1, 1, state, Bytes.EMPTY);
+            storage.append(2, RecordCodec.REFUSAL, 0, 0, 1, 1, refusal, Bytes.EMPTY);
+            storage.trimGroups(List.of(new GroupTrim(1, 7, 0, 0), new GroupTrim(2, GroupTrim.GONE, 0, 0)), 0);
+        }
+    }
+
+    @Test
+    void its_records_have_names_and_are_no_damage() {
+        String place = directory.toString();
+
+        assertThat(paxos("verify", place).out()).startsWith("whole: ");
+        assertThat(paxos("dump", place).out())
+                .contains("group 1 State up to slot 7, 5 bytes", "group 2 Refusal its copy differs");
+        assertThat(paxos("inspect", place).out())
+                .contains("founded as a PaxosHost", "chosen up to slot 7, trimmed up to slot 7", "has left this host");
+    }
+
+    @Test
+    void it_is_not_recovered_as_if_all_groups_were_one() {
+        Said said = paxos("recover", directory.toString());
+
+        assertThat(said.code()).isEqualTo(CommandFailed.USAGE);
+        assertThat(said.err()).contains(directory + " belongs to a PaxosHost");
+        assertThatThrownBy(() -> Restoration.ofSurvivor(FileStorage.at(directory)))
+                .hasMessageContaining("belongs to a PaxosHost");
+    }
+}
