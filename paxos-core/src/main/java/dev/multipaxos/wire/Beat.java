@@ -138,12 +138,20 @@ public record Beat(Sender sender, Heard heard, Claims claims) {
         for (int at = 0; at < proto.getClaimsCount(); at += NUMBERS_OF_A_CLAIM) {
             long round = Head.notNegative("the round of a claim", proto.getClaims(at + 1));
             claims.add(new Claim(
-                    Head.group((int) proto.getClaims(at)),
+                    Head.group(small(proto.getClaims(at))),
                     round == 0
                             ? Ballot.ZERO
-                            : new Ballot(round, Head.node("the leader", (int) proto.getClaims(at + 2))),
+                            : new Ballot(round, Head.node("the leader", small(proto.getClaims(at + 2)))),
                     Head.notNegative("the end of the chosen prefix", proto.getClaims(at + 3))));
         }
         return claims;
+    }
+
+    /** A cast would make the claim one of another group or leader. */
+    private static int small(long id) throws WireException {
+        if (id != (int) id) {
+            throw Head.bad("a claim with the id " + id);
+        }
+        return (int) id;
     }
 }

@@ -1,5 +1,6 @@
 package dev.multipaxos.wire;
 
+import com.google.protobuf.CodedInputStream;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.wire.CatalogCommand.Announce;
 import dev.multipaxos.wire.CatalogCommand.Answer;
@@ -17,7 +18,6 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.util.ArrayList;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 
 /** The commands, answers and state of the catalog. Stateless; any thread. */
 public final class CatalogCodec {
@@ -129,20 +129,24 @@ public final class CatalogCodec {
     }
 
     public static State read(InputStream in) throws IOException {
-        HostProto.CatalogHead head = present(HostProto.CatalogHead.parseDelimitedFrom(in));
+        HostProto.CatalogHead head = HostProto.CatalogHead.parseFrom(nextPart(in));
         List<HostEntry> hosts = new ArrayList<>();
         while (hosts.size() < head.getHosts()) {
-            hosts.add(fromProto(present(HostProto.HostEntry.parseDelimitedFrom(in))));
+            hosts.add(fromProto(HostProto.HostEntry.parseFrom(nextPart(in))));
         }
         List<GroupEntry> groups = new ArrayList<>();
         while (groups.size() < head.getGroups()) {
-            groups.add(fromProto(present(HostProto.GroupEntry.parseDelimitedFrom(in))));
+            groups.add(fromProto(HostProto.GroupEntry.parseFrom(nextPart(in))));
         }
         return new State(head.getLastNumber(), hosts, groups);
     }
 
-    private static <T> T present(@Nullable T part) throws WireException {
-        if (part == null) {
+    /** Protobuf's own way to read these takes a part for whole that is cut between two fields. */
+    private static byte[] nextPart(InputStream in) throws IOException {
+        int first = in.read();
+        int length = first < 0 ? -1 : CodedInputStream.readRawVarint32(first, in);
+        byte[] part = in.readNBytes(Math.max(0, length));
+        if (part.length != length) {
             throw Head.bad("a catalog that ends too early");
         }
         return part;
