@@ -63,7 +63,14 @@ public final class NodeLog extends LegacyAbstractLogger {
         if (line instanceof CallerBoundaryAware located) {
             located.setCallerBoundary(getFullyQualifiedCallerName());
         }
-        line.log((speaker == null ? "" : speaker.prefix()) + MessageFormatter.basicArrayFormat(pattern, arguments));
+        if (speaker != null) {
+            // The name of a group may have braces, so it cannot be a part of the pattern.
+            line.log(speaker.prefix() + MessageFormatter.basicArrayFormat(pattern, arguments));
+        } else if (arguments == null) {
+            line.log(pattern);
+        } else {
+            line.log(pattern, arguments);
+        }
     }
 
     @Override

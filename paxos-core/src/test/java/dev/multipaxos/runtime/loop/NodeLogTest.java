@@ -1,0 +1,80 @@
+package dev.multipaxos.runtime.loop;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
+
+class NodeLogTest {
+
+    private record Quiet(String prefix) implements NodeLog.Speaker {
+        @Override
+        public Level level(Level wanted) {
+            return wanted == Level.WARN ? Level.INFO : Level.DEBUG;
+        }
+    }
+
+    private final Logger log = NodeLog.of(NodeLogTest.class);
+    private final ch.qos.logback.classic.Logger behind =
+            (ch.qos.logback.classic.Logger) LoggerFactory.getLogger(NodeLogTest.class);
+    private final ListAppender<ILoggingEvent> lines = new ListAppender<>() {
+        @Override
+        protected void append(ILoggingEvent line) {
+            line.getCallerData(); // It is taken from the stack when it is first asked for.
+            super.append(line);
+        }
+    };
+
+    @BeforeEach
+    void listen() {
+        lines.start();
+        behind.setLevel(ch.qos.logback.classic.Level.INFO);
+        behind.setAdditive(false);
+        behind.addAppender(lines);
+    }
+
+    @AfterEach
+    void leave() {
+        NodeLog.speakFor(null);
+        behind.detachAppender(lines);
+    }
+
+    @Test
+    void a_line_of_a_single_node_keeps_its_pattern_arguments_cause_and_caller() {
+        log.warn("node {} stops", 3, new IllegalStateException("why"));
+
+        assertThat(lines.list).singleElement().satisfies(line -> {
+            assertThat(line.getMessage()).isEqualTo("node {} stops");
+            assertThat(line.getArgumentArray()).containsExactly(3);
+            assertThat(line.getThrowableProxy().getMessage()).isEqualTo("why");
+            assertThat(line.getCallerData()[0].getClassName()).isEqualTo(NodeLogTest.class.getName());
+        });
+    }
+
+    @Test
+    void a_line_of_a_group_names_it_and_has_the_level_that_its_host_wants() {
+        NodeLog.speakFor(new Quiet("group {}: "));
+        log.info("node {} leads", 3);
+        log.warn("node {} lags", 3);
+
+        assertThat(lines.list).map(Object::toString).containsExactly("[INFO] group {}: node 3 lags");
+    }
+
+    @Test
+    void a_group_is_named_only_by_the_thread_that_works_for_it_and_while_it_does() {
+        NodeLog.speakFor(new Quiet("group a: "));
+        CompletableFuture.runAsync(() -> log.warn("elsewhere"), work -> new Thread(work).start())
+                .join();
+        NodeLog.speakFor(null);
+        log.warn("later");
+
+        assertThat(lines.list).map(Object::toString).containsExactly("[WARN] elsewhere", "[WARN] later");
+    }
+}
