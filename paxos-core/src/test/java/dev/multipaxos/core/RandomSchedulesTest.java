@@ -31,13 +31,22 @@ class RandomSchedulesTest {
 
     @Test
     void no_schedule_breaks_agreement_and_a_healed_group_goes_on() {
+        run(SEEDS, false);
+    }
+
+    @Test
+    void a_host_may_call_the_leader_lost_and_shed_the_log_at_any_moment() {
+        run(SEEDS / 4, true);
+    }
+
+    private static void run(long usualSeeds, boolean isHosted) {
         Long only = Long.getLong("random.seed");
-        long seeds = only == null ? Long.getLong("random.seeds", SEEDS) : 1;
+        long seeds = only == null ? Long.getLong("random.seeds", usualSeeds) : 1;
         long first = only == null ? Long.getLong("random.first", 1) : only;
         long choices = 0;
         for (long seed = first; seed < first + seeds; seed++) {
             try {
-                choices += new Run(seed).run();
+                choices += new Run(seed, isHosted).run();
             } catch (RuntimeException | AssertionError e) {
                 throw new AssertionError("seed " + seed + ": " + e.getMessage(), e);
             }
@@ -49,6 +58,7 @@ class RandomSchedulesTest {
         final SplittableRandom random;
         final SplittableRandom handing; // of its own, so that runs without hand-overs stay what they were
         final double handOvers;
+        final boolean isHosted;
         final Cluster cluster;
         final int size;
         final int needed; // nodes, so that every quorum is there
@@ -72,7 +82,8 @@ class RandomSchedulesTest {
         int values;
         long tokens;
 
-        Run(long seed) {
+        Run(long seed, boolean isHosted) {
+            this.isHosted = isHosted;
             random = new SplittableRandom(seed);
             handing = new SplittableRandom(-seed);
             handOvers = seed % 4 == 3 ? 0.01 : 0;
@@ -93,7 +104,7 @@ class RandomSchedulesTest {
                 members[i] = i + 1;
             }
             Quorums quorums = Quorums.majority(size);
-            if (size > 1 && random.nextInt(3) == 0) {
+            if (size > 1 && random.nextInt(3) == 0 && !isHosted) { // The groups of a host decide by majorities.
                 int phase2 = 1 + random.nextInt(size);
                 quorums = new Quorums(size, size + 1 - phase2, phase2);
             }
@@ -140,6 +151,10 @@ class RandomSchedulesTest {
             Cluster.Node node = cluster.node(id);
             if (node.isUp() && handOvers > 0 && handing.nextDouble() < handOvers) {
                 cluster.step(id, new Input.HandOver(handing.nextInt(size + 1)));
+            }
+            if (isHosted && node.isUp() && handing.nextInt(20) == 0) {
+                cluster.step(
+                        id, handing.nextInt(4) == 0 ? new Input.LeaderLost(handing.nextBoolean()) : new Input.Shed());
             }
             if (dice < crashes) {
                 if (node.isUp()) {
@@ -361,6 +376,9 @@ class RandomSchedulesTest {
                 if (node.isUp()) {
                     assertThat(node.executed).as("node %d", node.id).isEqualTo(cluster.choices);
                     assertThat(node.executed.lastEntry().getValue()).isEqualTo(Cluster.value("last"));
+                    assertThat(node.replica().isAtRest())
+                            .as("node %d rests", node.id)
+                            .isTrue();
                 }
             }
         }

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.multipaxos.wire.Command;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
@@ -102,5 +104,74 @@ class ClientSessionTest {
 
         assertThat(session.isSilent(15, 5)).isFalse();
         assertThat(session.isSilent(16, 5)).isTrue();
+    }
+
+    private ClientSession<Call> wide() {
+        ClientSession<Call> wide = new ClientSession<>(256);
+        wide.opened(wide.ask(nonces::incrementAndGet, 0).session(), 7);
+        return wide;
+    }
+
+    @Test
+    void no_call_is_lost_while_the_rings_grow_and_shrink() {
+        SplittableRandom random = new SplittableRandom(1);
+        ClientSession<Call> wide = wide();
+        List<Call> open = new ArrayList<>();
+        for (int round = 0; round < 300; round++) {
+            for (int more = random.nextInt(2 << random.nextInt(9)); more > 0 && wide.hasRoom(); more--) {
+                Call call = new Call(wide.next());
+                wide.add(call);
+                open.add(call);
+            }
+            for (int left = random.nextInt(4); open.size() > left; ) {
+                Call call = open.remove(random.nextInt(open.size()));
+                assertThat(wide.find(call.sequence())).isSameAs(call);
+                if (random.nextBoolean()) {
+                    wide.remove(call);
+                } else {
+                    assertThat(wide.take(call)).isTrue();
+                }
+                assertThat(wide.take(call)).isFalse();
+            }
+            wide.raiseFloor();
+            wide.shrink();
+
+            assertThat(wide.floor())
+                    .isEqualTo(open.isEmpty() ? wide.next() : open.get(0).sequence());
+            List<Call> shown = new ArrayList<>();
+            wide.forEachUnordered(shown::add);
+            assertThat(shown).containsExactlyInAnyOrderElementsOf(open);
+        }
+    }
+
+    @Test
+    void each_call_is_taken_once_though_another_thread_takes_some_while_the_rings_grow() {
+        ClientSession<Call> wide = wide();
+        CompletableFuture<Void> over = new CompletableFuture<>();
+        CompletableFuture<List<Call>> other = CompletableFuture.supplyAsync(() -> {
+            List<Call> taken = new ArrayList<>();
+            while (!over.isDone()) {
+                wide.forEachUnordered(call -> {
+                    if (wide.take(call)) {
+                        taken.add(call);
+                    }
+                });
+            }
+            return taken;
+        });
+        List<Call> all = new ArrayList<>();
+        try {
+            for (int round = 0; round < 200; round++) {
+                while (wide.hasRoom()) {
+                    wide.add(new Call(wide.next()));
+                }
+                wide.takeAll(all::add);
+                wide.shrink();
+            }
+        } finally {
+            over.complete(null);
+        }
+        all.addAll(other.join());
+        assertThat(all.stream().distinct().count()).isEqualTo(all.size()).isEqualTo(wide.next() - 1);
     }
 }
