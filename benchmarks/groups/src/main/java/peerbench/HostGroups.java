@@ -70,7 +70,9 @@ final class HostGroups implements Groups {
     @Override
     public boolean leavesDoubt(Throwable failure) {
         Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
-        return !(cause instanceof PaxosException.NotExecuted || cause instanceof PaxosException.Overloaded);
+        return !(cause instanceof PaxosException.NotExecuted
+                || cause instanceof PaxosException.Overloaded
+                || cause instanceof PaxosException.Unavailable);
     }
 
     @Override
