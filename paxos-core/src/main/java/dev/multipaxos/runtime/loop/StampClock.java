@@ -61,6 +61,7 @@ public final class StampClock {
     private long stampedAt; // monotonic
     private long heard; // the last time of the log that another leader made
     private long doubted = NEVER; // since when other leaders' stamps are far behind this clock; monotonic
+    private long doubtedMillis; // the time of the log then
     private long renewed = NEVER; // when the last renewal began; monotonic
     private Standing standing = Standing.NEAR;
     private boolean isReadRarely;
@@ -145,11 +146,20 @@ public final class StampClock {
         if (log > time - NEAR_MILLIS) {
             time = Math.max(time, log);
             doubted = NEVER;
-        } else if (doubted == NEVER) { // perhaps an old slot that was learned late
+        } else if (doubted == NEVER || isCatchingUp(log)) { // perhaps an old slot that was learned late
             doubted = looked;
+            doubtedMillis = log;
         } else if (looked - doubted > NEAR_MILLIS) {
             time = log;
         }
+    }
+
+    /**
+     * New stamps go on as this clock does, and old ones do not. It matters in a group that rests, where no new stamp may
+     * follow to put this clock right again.
+     */
+    private boolean isCatchingUp(long log) {
+        return isReadRarely && Math.abs((log - doubtedMillis) - (looked - doubted)) > NEAR_MILLIS / 2;
     }
 
     /** This node leads, and knows the log to be chosen up to a slot. */

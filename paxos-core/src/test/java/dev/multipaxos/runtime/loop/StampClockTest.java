@@ -257,6 +257,34 @@ class StampClockTest {
     }
 
     @Test
+    void a_clock_that_is_read_rarely_is_not_set_back_by_a_long_way_of_catching_up() {
+        clock.readRarely();
+        for (int days = 30; days > 20; days--) {
+            sessions.beginBatch(++chosen, wall - days * DAY);
+            clock.look();
+            clock.follow();
+            pass(HOUR);
+        }
+
+        assertThat(logTime()).isEqualTo(wall);
+    }
+
+    @Test
+    void a_wrong_clock_that_is_read_rarely_goes_by_what_others_stamp() {
+        wall += 100 * DAY;
+        clock = newClock();
+        clock.readRarely();
+        for (int i = 0; i < 2; i++) {
+            pass(HOUR);
+            sessions.beginBatch(++chosen, wall - 100 * DAY);
+            clock.look();
+            clock.follow();
+        }
+
+        assertThat(logTime()).isLessThan(wall - 99 * DAY);
+    }
+
+    @Test
     void an_old_slot_that_is_learned_late_does_not_make_a_right_clock_doubtful() {
         sessions.beginBatch(++chosen, wall - 14 * HOUR);
         clock = newClock();
