@@ -70,6 +70,18 @@ public final class ClientCodec {
     }
 
     /**
+     * Makes a frame a {@link ClientMessage.Routed} without copying its body.
+     *
+     * @param group the group that it is for, or from
+     * @param head its head
+     * @param body its body
+     * @return what to send before that body
+     */
+    public static Bytes routedHead(int group, Bytes head, Bytes body) {
+        return Head.concatenated(List.of(head(RoutingFields.routed(group, head.length() + body.length())), head));
+    }
+
+    /**
      * Finds the second part of a frame.
      *
      * @param message what the frame says
@@ -89,6 +101,8 @@ public final class ClientCodec {
             return result.payload();
         } else if (message instanceof ClientMessage.Operated answer) {
             return answer.body();
+        } else if (message instanceof ClientMessage.Routed routed) {
+            return routed.frame();
         }
         return Bytes.EMPTY;
     }
@@ -163,6 +177,12 @@ public final class ClientCodec {
             return OperatorFields.of(asked);
         } else if (message instanceof ClientMessage.Operated answer) {
             return OperatorFields.of(answer);
+        } else if (message instanceof ClientMessage.Routed routed) {
+            return RoutingFields.routed(routed.group(), routed.frame().length());
+        } else if (message instanceof ClientMessage.Locate question) {
+            return RoutingFields.of(question);
+        } else if (message instanceof ClientMessage.Located answer) {
+            return RoutingFields.of(answer);
         }
         return ofMembers(message);
     }
@@ -232,6 +252,15 @@ public final class ClientCodec {
             }
             case ClientHead.NOT_LEADER_FIELD_NUMBER -> {
                 return notLeader(in);
+            }
+            case ClientHead.ROUTED_FIELD_NUMBER -> {
+                return RoutingFields.readRouted(in, body);
+            }
+            case ClientHead.LOCATE_FIELD_NUMBER -> {
+                return RoutingFields.readLocate(in);
+            }
+            case ClientHead.LOCATED_FIELD_NUMBER -> {
+                return RoutingFields.readLocated(in);
             }
             case ClientHead.OPERATE_FIELD_NUMBER -> {
                 return OperatorFields.readOperate(in);

@@ -302,4 +302,48 @@ public sealed interface ClientMessage {
             this(id, status, 0, 0, 0, Bytes.utf8(why));
         }
     }
+
+    /**
+     * A frame for one of a host's groups, or from it.
+     *
+     * @param group the group's id, which no later group of its name has
+     * @param frame a head and a body, as between a client and a member; empty if the group is to forget the client
+     */
+    record Routed(int group, Bytes frame) implements ClientMessage {}
+
+    /**
+     * Asks a host where a group is. It answers {@link Located}.
+     *
+     * @param id the asker's name for the question
+     * @param name the group's name
+     */
+    record Locate(long id, String name) implements ClientMessage {}
+
+    /** What a host has of a group. */
+    enum Presence {
+        /** The group does not run there, or not yet. */
+        ABSENT,
+        /** It runs there. */
+        RUNS,
+        /** A failure has stopped it there. */
+        STOPPED
+    }
+
+    /**
+     * The answer to {@link Locate}. It may be out of date, unless it says that there is no such group.
+     *
+     * @param id the question
+     * @param group the group's id; 0 if there was none of that name at some time after the question came
+     * @param hosts where it is, or will be after its move
+     * @param presence what the host that answers has of it
+     * @param leader the host that leads it; 0 if that is not known there
+     * @param mindsSessions whether it runs there with a state machine that is told when a session ends
+     */
+    record Located(long id, int group, List<Integer> hosts, Presence presence, int leader, boolean mindsSessions)
+            implements ClientMessage {
+        /** Freezes the list. */
+        public Located {
+            hosts = List.copyOf(hosts);
+        }
+    }
 }

@@ -141,6 +141,9 @@ record Format(String name, Function<Samples, Object> sample, Function<Object, By
         all.add(client("client.ChangeProgress", Samples::clientProgress));
         all.add(client("client.Operate", Samples::operate));
         all.add(client("client.Operated", Samples::operated));
+        all.add(client("client.Routed", Samples::routed));
+        all.add(client("client.Locate", Samples::locate));
+        all.add(client("client.Located", Samples::located));
         all.add(snapshot("snapshot.Header", Samples::snapshotHeader, SnapshotCodec::readHeader));
         all.add(snapshot("snapshot.Configuration", Samples::snapshotConfiguration, SnapshotCodec::readConfiguration));
         all.add(snapshot("snapshot.Session", Samples::snapshotSession, SnapshotCodec::readSession));

@@ -295,6 +295,11 @@ class GoldenBytesTest {
         all.put(
                 "client.Operated",
                 new ClientMessage.Operated(7, ClientMessage.Status.OK, 43, 9_000, 0x01020304, Bytes.utf8("a part")));
+        all.put("client.Routed", new ClientMessage.Routed(5, Bytes.utf8("a frame")));
+        all.put("client.Locate", new ClientMessage.Locate(7, "alice"));
+        all.put(
+                "client.Located",
+                new ClientMessage.Located(7, 5, List.of(1, 2, 4), ClientMessage.Presence.RUNS, 2, true));
         all.put("snapshot.Header", new SnapshotPart.Header(43, 1_790_000_000_000L, 1_790_000_000_007L, 1, 2));
         all.put(
                 "snapshot.Header with-levels",

@@ -487,6 +487,24 @@ final class Samples {
         return new ClientMessage.NotLeader(anyLong(), idOrZero(), members, random.nextBoolean() ? "" : text());
     }
 
+    ClientMessage.Routed routed() {
+        return new ClientMessage.Routed(id(), bytes());
+    }
+
+    ClientMessage.Locate locate() {
+        return new ClientMessage.Locate(anyLong(), text());
+    }
+
+    ClientMessage.Located located() {
+        return new ClientMessage.Located(
+                anyLong(),
+                idOrZero(),
+                List.of(id(), id(), id()).subList(0, random.nextInt(4)),
+                oneOf(ClientMessage.Presence.values()),
+                idOrZero(),
+                random.nextBoolean());
+    }
+
     Command command() {
         Command.Kind kind = oneOf(Command.Kind.values());
         if (kind != Command.Kind.APPLY) {

@@ -2,10 +2,11 @@ package dev.multipaxos.runtime.host;
 
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.spi.Transport;
+import dev.multipaxos.wire.ClientCodec;
 import dev.multipaxos.wire.GroupEntry.Placement;
 
 /** The transport as a group's node has it: a member is reached over the connection to its host, which the catalog's node keeps. */
-record GroupTransport(int self, HostTransport transport) implements Transport {
+record GroupTransport(int self, int group, HostTransport transport) implements Transport {
 
     @Override
     public boolean send(int member, Bytes head, Bytes body) {
@@ -21,7 +22,7 @@ record GroupTransport(int self, HostTransport transport) implements Transport {
 
     @Override
     public boolean sendToClient(long connection, Bytes head, Bytes body) {
-        return transport.sendToClient(connection, head, body);
+        return transport.sendToClient(connection, ClientCodec.routedHead(group, head, body), body);
     }
 
     @Override

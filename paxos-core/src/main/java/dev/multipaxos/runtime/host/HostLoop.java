@@ -50,6 +50,7 @@ final class HostLoop implements Job, Hosting.Host {
     private final Groups groups;
     private final CatalogDuties catalog;
     private final Balance balance;
+    private final Clients clients;
     private final Waits waits = new Waits();
     private final Meters forces;
     private final long tickNanos;
@@ -87,6 +88,7 @@ final class HostLoop implements Job, Hosting.Host {
         this.wheel = new Wheel(parts.time(), parts.timing());
         this.groups = new Groups(this, parts);
         this.catalog = new CatalogDuties(this, parts);
+        this.clients = new Clients(parts, groups);
         this.balance = new Balance(parts, peers);
     }
 
@@ -288,6 +290,10 @@ final class HostLoop implements Job, Hosting.Host {
 
     CatalogDuties catalog() {
         return catalog;
+    }
+
+    Clients clients() {
+        return clients;
     }
 
     Waits waits() {

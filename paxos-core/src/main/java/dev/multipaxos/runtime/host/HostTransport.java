@@ -164,28 +164,28 @@ final class HostTransport implements Transport {
             onClient(connection, Caller.ANYBODY, frame);
         }
 
-        /** Whoever joins may ask who the hosts are; the catalog takes nothing else from clients. */
+        /** Anybody may ask who the hosts are; the catalog takes nothing else from clients. */
         @Override
         public void onClient(long connection, Caller caller, Bytes frame) {
-            if (asksForHosts(frame)) {
-                catalog.onClient(connection, caller, frame);
-                catalog.onBurstEnd();
-            } else {
-                mailbox.add(Mailbox.Part.CLIENTS, loop -> closeClient(connection), FRAME_OVERHEAD_BYTES);
-            }
-        }
-
-        private boolean asksForHosts(Bytes frame) {
+            int bytes = frame.length() + FRAME_OVERHEAD_BYTES;
             try {
-                return ClientCodec.decode(frame) instanceof ClientMessage.Describe;
+                ClientMessage message = ClientCodec.decode(frame);
+                if (message instanceof ClientMessage.Describe) {
+                    catalog.onClient(connection, caller, frame);
+                    catalog.onBurstEnd();
+                } else {
+                    mailbox.add(
+                            Mailbox.Part.CLIENTS, loop -> loop.clients().onMessage(connection, caller, message), bytes);
+                }
             } catch (WireException e) {
-                return false;
+                mailbox.add(Mailbox.Part.CLIENTS, loop -> loop.clients().close(connection, e), bytes);
             }
         }
 
         @Override
         public void onClientClosed(long connection) {
             catalog.onClientClosed(connection);
+            mailbox.add(loop -> loop.clients().onClosed(connection));
         }
 
         @Override

@@ -274,6 +274,7 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Te
             run.node().stop(cause);
             run.work().stop();
             run.vigil().withdraw();
+            loop.clients().onStopped(this);
             run.storage().close();
             count(0, 0);
             view.stopped();

@@ -129,7 +129,7 @@ final class HostedType<S extends StateMachine<C, R>, C, R> {
                         UNUSED,
                         "",
                         storage,
-                        new GroupTransport(host.self(), host.transport()),
+                        new GroupTransport(host.self(), id, host.transport()),
                         host.timing(),
                         limits,
                         retention,

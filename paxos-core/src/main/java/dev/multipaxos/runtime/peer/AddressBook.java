@@ -129,7 +129,8 @@ public final class AddressBook {
     private void publish() {
         TreeMap<Integer, String> now = new TreeMap<>();
         contacts.forEach((node, contact) -> {
-            if (register.members().contains(node)) {
+            // The node of a hosted group has no address of its own.
+            if (register.members().contains(node) && !contact.address().isEmpty()) {
                 now.put(node, contact.address());
             }
         });

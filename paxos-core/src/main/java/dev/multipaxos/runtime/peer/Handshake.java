@@ -311,7 +311,7 @@ public final class Handshake {
                     + ". Either the members were started with different lists, quorums or limits, or the client names members of"
                     + " two clusters";
         } else if (client.group() != identity.group()) {
-            return groupProblem(client.group());
+            return clientsGroupProblem(client.group());
         }
         return null;
     }
@@ -347,6 +347,16 @@ public final class Handshake {
     private static String versionProblem(int version) {
         return "it speaks version " + version + " of the protocol, this node speaks " + Hello.PROTOCOL_VERSION
                 + "; run versions of the library that know each other";
+    }
+
+    private String clientsGroupProblem(int group) {
+        if (identity.group() == FoundingRecord.CATALOG) {
+            return "this is a PaxosHost: call its groups with HostClient, and see how it is with PaxosHost.status()."
+                    + " PaxosClient, PaxosNode and the command paxos are for single nodes";
+        } else if (group == FoundingRecord.CATALOG) {
+            return "this is a PaxosNode: call it with PaxosClient. HostClient and PaxosHost are for hosts";
+        }
+        return groupProblem(group);
     }
 
     private String groupProblem(int group) {

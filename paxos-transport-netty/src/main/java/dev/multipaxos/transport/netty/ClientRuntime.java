@@ -19,7 +19,7 @@ import org.slf4j.LoggerFactory;
  * @param <R> answers
  */
 @SuppressWarnings("FutureReturnValueIgnored") // the loop's tasks are its own
-final class ClientRuntime<R> implements ServerLink.User {
+final class ClientRuntime<R> implements ServerLink.User, ClientThread.Work {
 
     private static final Logger LOG = LoggerFactory.getLogger(ClientRuntime.class);
     private static final long SWEEP_MILLIS = 20;
@@ -64,12 +64,9 @@ final class ClientRuntime<R> implements ServerLink.User {
         this.ofMembers = new MembersCalls(link, writeQueue);
     }
 
-    EventLoop loop() {
-        return loop;
-    }
-
     /** Dials the first server, and keeps a connection from now on. */
-    void start() {
+    @Override
+    public void start() {
         callbacks.begin();
         link.start();
         long idleNanos = settings.keepAliveInterval().toNanos();
@@ -129,7 +126,8 @@ final class ClientRuntime<R> implements ServerLink.User {
     }
 
     /** Sends whatever can be sent now, commands first. */
-    void flush() {
+    @Override
+    public void flush() {
         long now = System.nanoTime();
         nearReads.flush(now);
         if (!closed && changes.isBehind() && wantsLatest()) {
@@ -294,7 +292,8 @@ final class ClientRuntime<R> implements ServerLink.User {
     }
 
     /** Ends the calls whose deadline has passed. */
-    void expire() {
+    @Override
+    public void expire() {
         long now = System.nanoTime();
         commands.removeIf(call -> expire(call, now, link.trouble()));
         queries.removeIf(call -> expire(call, now, link.trouble()));
@@ -303,6 +302,11 @@ final class ClientRuntime<R> implements ServerLink.User {
     }
 
     private boolean expire(ClientCall<R> call, long now, String trouble) {
+        return expire(call, now, trouble, commands);
+    }
+
+    /** Fails a call whose deadline has passed with what is true of it. {@return whether it has passed} */
+    static boolean expire(ClientCall<?> call, long now, String trouble, CommandCalls<?> commands) {
         if (!call.isOver(now)) {
             return false;
         }
@@ -325,7 +329,8 @@ final class ClientRuntime<R> implements ServerLink.User {
     }
 
     /** Fails what is open and ends the session. {@code done} runs when that was answered, or cannot be. */
-    void close(Runnable done) {
+    @Override
+    public void close(Runnable done) {
         endAll();
         if (!commands.closeSession(done)) {
             done.run();
@@ -334,24 +339,26 @@ final class ClientRuntime<R> implements ServerLink.User {
     }
 
     /** Fails what is open, and what still comes. */
-    void endAll() {
+    @Override
+    public void endAll() {
         closed = true;
-        commands.removeIf(this::endClosed);
-        queries.removeIf(this::endClosed);
-        nearReads.removeIf(this::endClosed);
+        commands.removeIf(ClientRuntime::endClosed);
+        queries.removeIf(ClientRuntime::endClosed);
+        nearReads.removeIf(ClientRuntime::endClosed);
         ofMembers.removeIf(call -> {
             call.fail(closedException(call.mayTakeEffect()));
             return true;
         });
     }
 
-    private boolean endClosed(ClientCall<R> call) {
+    static boolean endClosed(ClientCall<?> call) {
         call.fail(closedException(call.isCommand() && call.submissions() > 0));
         return true;
     }
 
     /** Hangs up. */
-    void hangUp() {
+    @Override
+    public void hangUp() {
         link.close();
         nearReads.close();
     }

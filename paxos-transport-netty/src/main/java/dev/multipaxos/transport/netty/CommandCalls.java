@@ -28,7 +28,7 @@ final class CommandCalls<R> {
 
     private static final Logger LOG = LoggerFactory.getLogger(CommandCalls.class);
 
-    private final ServerLink link;
+    private final Route link;
     private final SubmitFrames frames;
     private final ArrayDeque<ClientCall<R>> waiting = new ArrayDeque<>();
 
@@ -47,7 +47,7 @@ final class CommandCalls<R> {
 
     private @Nullable Runnable onSessionClosed;
 
-    CommandCalls(ServerLink link, SubmitFrames frames) {
+    CommandCalls(Route link, SubmitFrames frames) {
         this.link = link;
         this.frames = frames;
     }
@@ -117,9 +117,18 @@ final class CommandCalls<R> {
         return ThreadLocalRandom.current().nextLong() | Long.MIN_VALUE;
     }
 
+    boolean hasSession() {
+        return session.isOpen();
+    }
+
+    /** {@return whether there is a session, in which nothing was sent for a while} */
+    boolean isSilent(long now, long idleNanos) {
+        return session.isOpen() && session.isSilent(now, idleNanos);
+    }
+
     /** Keeps the session alive if it was idle for a while. */
     void keepAlive(long now, long idleNanos) {
-        if (session.isOpen() && session.isSilent(now, idleNanos)) {
+        if (isSilent(now, idleNanos)) {
             session.said(now);
             frames.add(new Command(Command.Kind.KEEP_ALIVE, session.id(), 0, session.floor(), Bytes.EMPTY));
             frames.send();
@@ -149,7 +158,7 @@ final class CommandCalls<R> {
         boolean onlyTry = call.submissions() <= 1;
         switch (result.status()) {
             case OK -> {
-                link.servers().progress();
+                link.progress();
                 session.remove(call);
                 call.succeed(result.payload(), slot);
             }
@@ -224,7 +233,7 @@ final class CommandCalls<R> {
         if (session.nonce() != 0 && session.nonce() == result.session()) {
             openingAway = false;
             if (result.status() == ClientMessage.Status.OK && result.payload().length() == Long.BYTES) {
-                link.servers().progress();
+                link.progress();
                 session.opened(result.session(), result.payload().toByteBuffer().getLong());
             } else if (result.status() == ClientMessage.Status.STOPPED) {
                 link.leave("it has stopped");

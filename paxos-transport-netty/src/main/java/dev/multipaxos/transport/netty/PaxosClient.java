@@ -19,15 +19,9 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadLocalRandom;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /**
@@ -55,9 +49,6 @@ import org.slf4j.event.Level;
  */
 public final class PaxosClient<C, R> implements AutoCloseable {
 
-    private static final Logger LOG = LoggerFactory.getLogger(PaxosClient.class);
-    private static final long LAST_WORDS_MILLIS_MAX = 500;
-    private static final long LOOK_MILLIS = 50;
     private static final Duration DEADLINE_MAX = Duration.ofDays(1);
 
     private final Codec<C> commands;
@@ -66,15 +57,11 @@ public final class PaxosClient<C, R> implements AutoCloseable {
     private final int payloadBytesMax;
     private final CallRoom room;
     private final Callbacks callbacks;
-    private final EventLoops loops;
-    private final Resolver resolver;
-    private final @Nullable Certificates certificates;
+    private final ClientThread thread;
     private final ClientRuntime<R> runtime;
 
     private final ConcurrentLinkedQueue<ClientCall<R>> submitted = new ConcurrentLinkedQueue<>();
     private final ConcurrentLinkedQueue<MembersCall<?>> ofMembers = new ConcurrentLinkedQueue<>();
-    private final AtomicBoolean handOverPending = new AtomicBoolean();
-    private volatile boolean closed;
 
     private PaxosClient(Builder<C, R> builder, ClientSettings settings) {
         commands = builder.commands;
@@ -82,17 +69,14 @@ public final class PaxosClient<C, R> implements AutoCloseable {
         deadline = builder.deadline;
         payloadBytesMax = builder.valueBytesMax;
         room = new CallRoom(builder.callsMax, builder.bytesMax);
-        loops = new EventLoops(1, builder.nativeEpoll, "paxos-client", Level.DEBUG);
-        resolver = new Resolver("paxos-client-resolver");
-        certificates = settings.certificates();
-        if (certificates != null) {
-            certificates.begin(() -> 0);
-        }
-        callbacks = new Callbacks(loops.next(), room::isTaken, () -> endInPlaceOfLoop(false));
+        EventLoops loops = new EventLoops(1, builder.nativeEpoll, "paxos-client", Level.DEBUG);
+        Resolver resolver = new Resolver("paxos-client-resolver");
+        callbacks = new Callbacks(loops.next(), room::isTaken, this::expire);
         // twice: what is open may be queued again before its first copy is written
         runtime =
                 new ClientRuntime<>(settings, loops, callbacks, resolver, 2 * builder.bytesMax + builder.frameBytesMax);
-        runtime.loop().execute(runtime::start);
+        thread = new ClientThread(settings, loops, resolver, callbacks, runtime, this::handOver, this::failSubmitted);
+        thread.start();
     }
 
     /**
@@ -233,7 +217,7 @@ public final class PaxosClient<C, R> implements AutoCloseable {
             @Override
             public @Nullable ClientCall<R> make(Bookmark seen, long known) {
                 ReadTerms terms = ReadTerms.of(Consistency.QUORUM.name(), seen.slot(), 0);
-                return closed || !room.enter(payload.length())
+                return thread.isClosed() || !room.enter(payload.length())
                         ? null
                         : new ClientCall<>(
                                 terms, seen, known, payload, deadlineNanos(DEADLINE_MAX), answers, room, callbacks);
@@ -264,7 +248,7 @@ public final class PaxosClient<C, R> implements AutoCloseable {
             throw new IllegalArgumentException("the deadline " + callDeadline + " must be positive");
         }
         Bytes payload = encoded(command);
-        if (closed) {
+        if (thread.isClosed()) {
             return CompletableFuture.failedFuture(ClientRuntime.closedException(false));
         }
         if (!room.enter(payload.length())) {
@@ -278,7 +262,7 @@ public final class PaxosClient<C, R> implements AutoCloseable {
 
     private void submit(ClientCall<R> call) {
         submitted.add(call);
-        wakeLoop();
+        thread.wake();
     }
 
     /**
@@ -314,17 +298,17 @@ public final class PaxosClient<C, R> implements AutoCloseable {
     }
 
     private void submit(MembersCall<?> call) {
-        if (closed) {
+        if (thread.isClosed()) {
             call.future().completeExceptionally(ClientRuntime.closedException(false));
         } else if (!room.enter(0)) {
             call.future().completeExceptionally(overloaded());
         } else {
             ofMembers.add(call);
-            wakeLoop();
+            thread.wake();
         }
     }
 
-    private static long deadlineNanos(Duration deadline) {
+    static long deadlineNanos(Duration deadline) {
         // Longer than a day is for ever enough, and nanoseconds do not overflow.
         return System.nanoTime() + (deadline.compareTo(DEADLINE_MAX) < 0 ? deadline : DEADLINE_MAX).toNanos();
     }
@@ -332,28 +316,6 @@ public final class PaxosClient<C, R> implements AutoCloseable {
     private PaxosException overloaded() {
         return new PaxosException.Overloaded("this client takes no more calls: " + room
                 + " (PaxosClient.Builder.inFlight); the call was not sent, try again later");
-    }
-
-    /** Something was submitted. */
-    private void wakeLoop() {
-        if (!handOverPending.get() && handOverPending.compareAndSet(false, true)) {
-            try {
-                runtime.loop().execute(this::onSubmitted);
-            } catch (RejectedExecutionException e) { // closed meanwhile
-                failSubmitted();
-            }
-        } else if (closed) {
-            failSubmitted();
-        }
-    }
-
-    /** Gives the event loop all that was submitted. Whatever comes while it sends leaves with the next. */
-    private void onSubmitted() {
-        handOverPending.set(false);
-        handOver();
-        runtime.flush();
-        callbacks.watch();
-        callbacks.run();
     }
 
     private void handOver() {
@@ -365,14 +327,8 @@ public final class PaxosClient<C, R> implements AutoCloseable {
         }
     }
 
-    /** The loop is in a callback, which may wait for any of the calls. */
-    private void endInPlaceOfLoop(boolean all) {
-        handOver();
-        if (all) {
-            runtime.endAll();
-        } else {
-            runtime.expire();
-        }
+    private void expire() {
+        thread.endInPlaceOfLoop(false);
     }
 
     private void failSubmitted() {
@@ -394,48 +350,7 @@ public final class PaxosClient<C, R> implements AutoCloseable {
      */
     @Override
     public void close() {
-        if (callbacks.isOnThread()) {
-            Thread elsewhere = new Thread(this::close, "paxos-client-close");
-            elsewhere.setDaemon(true);
-            elsewhere.start();
-            return;
-        }
-        synchronized (this) {
-            if (closed) {
-                return;
-            }
-            closed = true;
-            CountDownLatch lastWords = new CountDownLatch(1);
-            runtime.loop().execute(() -> {
-                handOver();
-                runtime.close(lastWords::countDown);
-                callbacks.run();
-            });
-            if (!awaitLastWords(lastWords)) {
-                LOG.debug("the end of the session was not answered; it will expire by itself");
-            }
-            runtime.loop().execute(runtime::hangUp);
-            resolver.close();
-            callbacks.close(loops::close);
-            if (certificates != null) {
-                certificates.close();
-            }
-            failSubmitted();
-        }
-    }
-
-    private boolean awaitLastWords(CountDownLatch lastWords) {
-        try {
-            for (long waited = 0; waited < LAST_WORDS_MILLIS_MAX; waited += LOOK_MILLIS) {
-                if (lastWords.await(LOOK_MILLIS, TimeUnit.MILLISECONDS)) {
-                    return true;
-                }
-                callbacks.endInPlaceOfLoop(() -> endInPlaceOfLoop(true));
-            }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt(); // nothing more is waited for than the threads
-        }
-        return false;
+        thread.close();
     }
 
     /**
@@ -448,15 +363,15 @@ public final class PaxosClient<C, R> implements AutoCloseable {
         private final Codec<C> commands;
         private final Codec<R> answers;
         private List<String> servers = List.of();
-        private Duration deadline = Duration.ofSeconds(10);
+        Duration deadline = Duration.ofSeconds(10);
         private Duration retryInterval = Duration.ofSeconds(1);
         private Duration connectDeadline = Duration.ofSeconds(2);
-        private int callsMax = 4_096;
-        private long bytesMax = 16 << 20;
-        private int valueBytesMax = Limits.defaults().valueBytes();
+        int callsMax = 4_096;
+        long bytesMax = 16 << 20;
+        int valueBytesMax = Limits.defaults().valueBytes();
         private int frameBytesMax = Limits.defaults().frameBytes();
         private int group = 1;
-        private boolean nativeEpoll = true;
+        boolean nativeEpoll = true;
         private @Nullable Tls tls;
         private Duration keepAliveInterval = Timing.SESSION_TIMEOUT.dividedBy(3);
 
@@ -593,6 +508,11 @@ public final class PaxosClient<C, R> implements AutoCloseable {
          * @throws PaxosException.InvalidConfiguration if anything that was given makes no sense, naming all of it
          */
         public PaxosClient<C, R> start() {
+            return new PaxosClient<>(this, settings());
+        }
+
+        /** Checks all that was given, also for a {@link HostClient}. */
+        ClientSettings settings() {
             List<String> problems = new ArrayList<>();
             List<HostPort> addresses = new ArrayList<>();
             for (String server : servers) {
@@ -632,16 +552,8 @@ public final class PaxosClient<C, R> implements AutoCloseable {
             if (!problems.isEmpty()) {
                 throw new PaxosException.InvalidConfiguration(problems);
             }
-            return new PaxosClient<>(
-                    this,
-                    new ClientSettings(
-                            addresses,
-                            group,
-                            frameBytesMax,
-                            connectDeadline,
-                            retryInterval,
-                            keepAliveInterval,
-                            certificates));
+            return new ClientSettings(
+                    addresses, group, frameBytesMax, connectDeadline, retryInterval, keepAliveInterval, certificates);
         }
 
         private static void checkDuration(List<String> problems, String name, Duration value) {

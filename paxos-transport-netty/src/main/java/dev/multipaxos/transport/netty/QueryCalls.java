@@ -24,13 +24,13 @@ final class QueryCalls<R> {
 
     private static final int DOUBLINGS_MAX = 8;
 
-    private final ServerLink link;
+    private final Route link;
     private final SubmitFrames frames;
     private final ArrayDeque<ClientCall<R>> waiting = new ArrayDeque<>();
     /** By the frame that carried them. */
     private final LongObjectHashMap<ClientCall<R>> away = new LongObjectHashMap<>();
 
-    QueryCalls(ServerLink link, SubmitFrames frames) {
+    QueryCalls(Route link, SubmitFrames frames) {
         this.link = link;
         this.frames = frames;
     }
@@ -89,7 +89,7 @@ final class QueryCalls<R> {
         }
         switch (result.status()) {
             case OK -> {
-                link.servers().progress();
+                link.progress();
                 query.succeed(result.payload(), result.slot());
             }
             case QUERY_FAILED ->

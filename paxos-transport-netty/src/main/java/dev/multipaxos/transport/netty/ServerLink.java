@@ -22,7 +22,7 @@ import org.slf4j.LoggerFactory;
  * <p>Owned by one event loop.
  */
 @SuppressWarnings("FutureReturnValueIgnored") // what fails closes the channel, and that is heard
-final class ServerLink implements ServerConnection.Listener {
+final class ServerLink implements ServerConnection.Listener, Route {
 
     /** What the connection is for. */
     interface User {
@@ -115,7 +115,8 @@ final class ServerLink implements ServerConnection.Listener {
         dialAfter(0);
     }
 
-    boolean isConnected() {
+    @Override
+    public boolean isConnected() {
         return admitted != null;
     }
 
@@ -134,8 +135,8 @@ final class ServerLink implements ServerConnection.Listener {
         return knowsChanges;
     }
 
-    /** {@return whether that member knows reads that need no leader, and those of a certain age} */
-    boolean knowsReads() {
+    @Override
+    public boolean knowsReads() {
         return knowsReads;
     }
 
@@ -148,8 +149,13 @@ final class ServerLink implements ServerConnection.Listener {
         return trouble;
     }
 
-    /** Waits a moment: whoever answers is not ready. */
-    void pause() {
+    @Override
+    public void progress() {
+        servers.progress();
+    }
+
+    @Override
+    public void pause() {
         long now = System.nanoTime();
         if (now - notBeforeNanos < 0) {
             return; // the refusals of one moment are one trouble
@@ -166,7 +172,8 @@ final class ServerLink implements ServerConnection.Listener {
     }
 
     /** Looks for a better member. {@link User#onDisconnected} follows. */
-    void leave(String why) {
+    @Override
+    public void leave(String why) {
         ServerConnection left = admitted;
         if (left != null) {
             trouble = left.server() + ": " + why;

@@ -7,6 +7,7 @@ import dev.multipaxos.wire.Command;
 import dev.multipaxos.wire.Commands;
 import dev.multipaxos.wire.ReadTerms;
 import java.util.Arrays;
+import java.util.function.Predicate;
 
 /**
  * Puts a client's frames together, in one array that is used again and again: the writeQueue copies it. Owned by the client's event
@@ -19,14 +20,20 @@ final class SubmitFrames {
     /** What a frame needs beside its commands, generously. */
     private static final int HEAD_BYTES_MAX = 1_024;
 
-    private final WriteQueue writeQueue;
     private final int commandsBytesMax;
     private byte[] commands = new byte[8 * 1024];
     private int bytes;
     private long lastId;
+    private Predicate<ClientMessage> queue = message -> false;
 
     SubmitFrames(WriteQueue writeQueue, int frameBytesMax) {
-        this.writeQueue = writeQueue;
+        this(frameBytesMax);
+        queue = message ->
+                writeQueue.offer(ClientCodec.head(message), ClientCodec.body(message)) == WriteQueue.Offer.QUEUED;
+    }
+
+    /** Makes frames for several groups, whose ids never repeat; {@link #sendTo} says where they go. */
+    SubmitFrames(int frameBytesMax) {
         this.commandsBytesMax = Math.min(COMMANDS_BYTES_MAX, frameBytesMax - HEAD_BYTES_MAX);
     }
 
@@ -72,6 +79,11 @@ final class SubmitFrames {
 
     /** Queues a message that has no id of its own here. {@return false if there is no room for it} */
     boolean offer(ClientMessage message) {
-        return writeQueue.offer(ClientCodec.head(message), ClientCodec.body(message)) == WriteQueue.Offer.QUEUED;
+        return queue.test(message);
+    }
+
+    /** The next frames go to something that copies them, and says whether it had room. */
+    void sendTo(Predicate<ClientMessage> other) {
+        queue = other;
     }
 }

@@ -1,0 +1,18 @@
+package dev.multipaxos.examples.counter;
+
+import dev.multipaxos.Codec;
+import dev.multipaxos.transport.netty.HostClient;
+
+/** Adds 1 to one of the {@link ManyCounters}, from a process that is no host. Start it with the counter's name. */
+public final class ManyCountersClient {
+
+    private ManyCountersClient() {}
+
+    public static void main(String[] args) {
+        String[] servers = {"127.0.0.1:7101", "127.0.0.1:7102"};
+        try (var client = HostClient.builder().servers(servers).start()) {
+            var counter = client.group(args[0], Codec.int64(), Codec.int64());
+            System.out.println(counter.propose(1L).join());
+        }
+    }
+}

@@ -1,0 +1,206 @@
+package dev.multipaxos.runtime.host;
+
+import dev.multipaxos.Consistency;
+import dev.multipaxos.Freshness;
+import dev.multipaxos.GroupType;
+import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.runtime.execution.LogEvents;
+import dev.multipaxos.spi.Caller;
+import dev.multipaxos.wire.ClientCodec;
+import dev.multipaxos.wire.ClientMessage;
+import dev.multipaxos.wire.ClientMessage.Presence;
+import dev.multipaxos.wire.GroupEntry;
+import dev.multipaxos.wire.WireException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Tells clients where groups are, and hands their calls to the groups' nodes, which serve them. Owned by the loop. */
+final class Clients {
+    private static final Logger LOG = LoggerFactory.getLogger(Clients.class);
+
+    /** So many questions wait for the catalog. Further ones are dropped, and their clients ask again. */
+    private static final int DOUBTS_MAX = 16_384;
+
+    /** A question for a name that the catalog here does not have. */
+    private record Doubt(long connection, ClientMessage.Locate question) {}
+
+    private final HostParts host;
+    private final Groups groups;
+
+    // These two hold the same pairs: a group that runs, and a connection that its node knows.
+    private final Map<Long, Set<HostedGroup<?, ?, ?>>> called = new HashMap<>();
+    private final Map<HostedGroup<?, ?, ?>, Set<Long>> callers = new HashMap<>();
+
+    private List<Doubt> doubts = new ArrayList<>();
+    private boolean readsCatalog;
+
+    Clients(HostParts host, Groups groups) {
+        this.host = host;
+        this.groups = groups;
+    }
+
+    void onMessage(long connection, Caller caller, ClientMessage message) {
+        try {
+            if (message instanceof ClientMessage.Routed routed) {
+                onRouted(connection, caller, routed);
+            } else if (message instanceof ClientMessage.Locate question) {
+                onLocate(connection, question);
+            } else {
+                throw new WireException("it names no group: hosts are called with HostClient", null);
+            }
+        } catch (WireException e) {
+            close(connection, e);
+        }
+    }
+
+    void close(long connection, WireException why) {
+        LOG.warn("host {} closes client connection {}: {}", host.self(), connection, why.getMessage());
+        host.transport().closeClient(connection);
+    }
+
+    // ---- calls
+
+    private void onRouted(long connection, Caller caller, ClientMessage.Routed routed) throws WireException {
+        HostedGroup<?, ?, ?> group = groups.get(routed.group());
+        if (routed.frame().length() == 0) {
+            if (group != null && remove(called, connection, group)) {
+                release(group, connection);
+            }
+            return;
+        }
+        long call = idOfCall(ClientCodec.decode(routed.frame()));
+        HostedGroup.Open<?, ?, ?> open = group == null ? null : group.running();
+        if (open == null) {
+            sendAway(connection, routed.group(), call);
+            return;
+        }
+        if (called.computeIfAbsent(connection, none -> new LinkedHashSet<>()).add(group)) {
+            callers.computeIfAbsent(group, none -> new HashSet<>()).add(connection);
+        }
+        open.node().gate().onClient(connection, caller, routed.frame());
+        open.node().gate().onBurstEnd();
+    }
+
+    /** A node would also change its members for a client, but those of a group are the catalog's affair. */
+    private static long idOfCall(ClientMessage message) throws WireException {
+        if (message instanceof ClientMessage.Submit submit) {
+            return submit.id();
+        } else if (message instanceof ClientMessage.Query query) {
+            return query.id();
+        }
+        throw new WireException("the groups of a host take only commands and queries", null);
+    }
+
+    /** Answers as a member that knows no leader, so that the client asks anew where the group is. */
+    private void sendAway(long connection, int group, long call) {
+        Bytes refusal = ClientCodec.head(new ClientMessage.NotLeader(call, 0, Map.of()));
+        send(connection, new ClientMessage.Routed(group, refusal));
+    }
+
+    private void send(long connection, ClientMessage message) {
+        host.transport().sendToClient(connection, ClientCodec.head(message), ClientCodec.body(message));
+    }
+
+    void onClosed(long connection) {
+        called.getOrDefault(connection, Set.of()).forEach(group -> release(group, connection));
+        called.remove(connection);
+    }
+
+    private void release(HostedGroup<?, ?, ?> group, long connection) {
+        remove(callers, group, connection);
+        HostedGroup.Open<?, ?, ?> open = group.running();
+        if (open != null) {
+            open.node().gate().onClientClosed(connection);
+        }
+    }
+
+    /** A group has failed, moved away or was removed. Its clients must not wait for its answers. */
+    void onStopped(HostedGroup<?, ?, ?> group) {
+        for (long connection : callers.getOrDefault(group, Set.of())) {
+            remove(called, connection, group);
+            sendAway(connection, group.entry().id(), 0);
+        }
+        callers.remove(group);
+    }
+
+    private static <K, V> boolean remove(Map<K, Set<V>> pairs, K key, V value) {
+        Set<V> values = pairs.get(key);
+        if (values == null || !values.remove(value)) {
+            return false;
+        }
+        if (values.isEmpty()) {
+            pairs.remove(key);
+        }
+        return true;
+    }
+
+    // ---- where groups are
+
+    /** The catalog here may lag, so only a linearizable read of it shows that there is no such group. */
+    private void onLocate(long connection, ClientMessage.Locate question) {
+        ClientMessage.Located known = locate(question);
+        if (known.group() != 0 || question.name().length() > GroupType.NAME_BYTES_MAX) {
+            send(connection, known);
+        } else if (doubts.size() < DOUBTS_MAX) {
+            doubts.add(new Doubt(connection, question));
+            readCatalog();
+        }
+    }
+
+    /** One read serves all who have asked before it, so that clients cannot use up the catalog's room for calls. */
+    private void readCatalog() {
+        if (readsCatalog || doubts.isEmpty()) {
+            return;
+        }
+        readsCatalog = true;
+        List<Doubt> asked = doubts;
+        doubts = new ArrayList<>();
+        CompletableFuture<?> unused = host.catalogNode()
+                .calls()
+                .read(
+                        Freshness.of(Consistency.LINEARIZABLE),
+                        at -> true,
+                        host.timing().callDeadline())
+                .whenComplete((done, failure) -> host.mailbox().add(loop -> onCatalogRead(asked, failure)));
+    }
+
+    private void onCatalogRead(List<Doubt> asked, @Nullable Throwable failure) {
+        readsCatalog = false;
+        if (failure == null) {
+            asked.forEach(doubt -> send(doubt.connection(), locate(doubt.question())));
+        } else {
+            LOG.debug("host {} cannot tell clients which groups there are: {}", host.self(), failure.getMessage());
+        }
+        readCatalog();
+    }
+
+    /** What has stopped a group is not told: any client may ask, and a cause may quote the state. */
+    private ClientMessage.Located locate(ClientMessage.Locate question) {
+        GroupEntry entry = host.catalog().group(question.name());
+        if (entry == null || entry.ending()) {
+            return new ClientMessage.Located(question.id(), 0, List.of(), Presence.ABSENT, 0, false);
+        }
+        HostedGroup<?, ?, ?> group = groups.get(entry.id());
+        var open = group == null ? null : group.running();
+        if (group == null || open == null) {
+            Presence presence = group == null || group.failure() == null ? Presence.ABSENT : Presence.STOPPED;
+            return new ClientMessage.Located(question.id(), entry.id(), entry.hosts(), presence, 0, false);
+        }
+        return new ClientMessage.Located(
+                question.id(),
+                entry.id(),
+                entry.hosts(),
+                Presence.RUNS,
+                group.view().leader(),
+                LogEvents.mindsSessions(open.machine()));
+    }
+}

@@ -1,0 +1,172 @@
+package dev.multipaxos.transport.netty;
+
+import dev.multipaxos.wire.ClientCodec;
+import dev.multipaxos.wire.ClientMessage;
+import dev.multipaxos.wire.WireException;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * A {@link HostClient} at work: hands calls, answers and time to the groups that are in use. Owned by one event loop;
+ * while that runs callbacks, {@link Callbacks} lets others end calls.
+ */
+@SuppressWarnings("FutureReturnValueIgnored") // The loop's tasks are its own.
+final class HostClientRuntime implements ClientThread.Work, HostLinks.User {
+    private static final long SWEEP_MILLIS = 20;
+
+    private final Callbacks callbacks;
+    private final HostLinks links;
+    private final GroupCalls.Shared shared;
+    private final Map<String, GroupCalls> byName = new HashMap<>();
+
+    /** Every group that waits for an answer is among these. */
+    private final Set<GroupCalls> busy = new LinkedHashSet<>();
+
+    /** These may have something new to send. */
+    private final Set<GroupCalls> touched = new LinkedHashSet<>();
+
+    private boolean sweeping;
+    private boolean closed;
+
+    HostClientRuntime(
+            ClientSettings settings, EventLoops loops, Callbacks callbacks, Resolver resolver, long outboundBytesMax) {
+        this.callbacks = callbacks;
+        this.links = new HostLinks(settings, loops, callbacks.loop(), resolver, outboundBytesMax, this);
+        this.shared = new GroupCalls.Shared(settings, links);
+    }
+
+    @Override
+    public void start() {
+        callbacks.begin();
+        links.search();
+        long nanos = shared.idleNanos / 4;
+        callbacks.loop().scheduleWithFixedDelay(this::lookAtIdle, nanos, nanos, TimeUnit.NANOSECONDS);
+    }
+
+    /** Takes a call; {@link #flush} sends it. */
+    void add(String name, ClientCall<Object> call) {
+        if (closed) {
+            ClientRuntime.endClosed(call);
+            return;
+        }
+        GroupCalls group = byName.computeIfAbsent(name, unknown -> new GroupCalls(name, shared));
+        group.add(call, System.nanoTime());
+        wake(group);
+    }
+
+    private void wake(GroupCalls group) {
+        busy.add(group);
+        touched.add(group);
+        sweepSoon();
+    }
+
+    private void sweepSoon() {
+        if (!sweeping && !closed && !busy.isEmpty()) {
+            sweeping = true;
+            callbacks.loop().schedule(this::sweep, SWEEP_MILLIS, TimeUnit.MILLISECONDS);
+        }
+    }
+
+    private void sweep() {
+        sweeping = false;
+        expire();
+        busy.removeIf(group -> !group.isBusy());
+        long now = System.nanoTime();
+        busy.forEach(group -> group.onTime(now));
+        touched.addAll(busy);
+        sweepSoon();
+        onBurstEnd();
+    }
+
+    private void lookAtIdle() {
+        long now = System.nanoTime();
+        byName.values().removeIf(group -> group.endIfIdle(now));
+        for (GroupCalls group : byName.values()) {
+            if (group.renewIfDue(now)) {
+                wake(group);
+            }
+        }
+        flush();
+    }
+
+    @Override
+    public void flush() {
+        if (!closed) {
+            long now = System.nanoTime();
+            for (var each = touched.iterator(); each.hasNext(); each.remove()) {
+                each.next().send(now);
+            }
+        }
+        links.flush();
+    }
+
+    /** What else a host says, who leads the catalog for instance, concerns no call. */
+    @Override
+    public void onMessage(int host, ClientMessage message) throws WireException {
+        if (message instanceof ClientMessage.Routed routed) {
+            GroupCalls group = shared.byId.get(routed.group());
+            if (group != null) {
+                group.onMessage(host, ClientCodec.decode(routed.frame()));
+                touched.add(group);
+            }
+        } else if (message instanceof ClientMessage.Located answer) {
+            GroupCalls group = shared.byQuestion.get(answer.id());
+            if (group != null) {
+                group.onLocated(host, answer);
+                touched.add(group);
+            }
+        }
+    }
+
+    @Override
+    public void onBurstEnd() {
+        flush();
+        callbacks.run();
+    }
+
+    @Override
+    public void onDisconnected(int host) {
+        byName.values().forEach(group -> group.onDisconnected(host));
+    }
+
+    @Override
+    public void expire() {
+        long now = System.nanoTime();
+        busy.forEach(group -> group.expire(now));
+    }
+
+    @Override
+    public void endAll() {
+        closed = true;
+        busy.forEach(group -> group.removeIf(ClientRuntime::endClosed));
+    }
+
+    @Override
+    public void close(Runnable done) {
+        endAll();
+        Set<GroupCalls> closing = new HashSet<>();
+        for (GroupCalls group : byName.values()) {
+            Runnable answered = () -> {
+                if (closing.remove(group) && closing.isEmpty()) {
+                    done.run();
+                }
+            };
+            if (group.closeSession(answered)) {
+                closing.add(group);
+            }
+        }
+        if (closing.isEmpty()) {
+            done.run();
+        }
+        links.flush();
+    }
+
+    @Override
+    public void hangUp() {
+        links.close();
+    }
+}
