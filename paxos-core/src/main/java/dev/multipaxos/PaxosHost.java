@@ -186,6 +186,22 @@ public final class PaxosHost implements AutoCloseable {
     }
 
     /**
+     * Tells a meter no more; what is being told just now may still arrive. Does nothing if it was not added.
+     *
+     * @param type one of this host's types
+     * @param meter as it was given to {@link #addMeter}
+     */
+    public void removeMeter(GroupType<?, ?, ?> type, NodeMeter meter) {
+        check(type);
+        runtime.meters(type).remove(meter);
+    }
+
+    /** {@return the types that it was started with} */
+    public List<GroupType<?, ?, ?>> types() {
+        return List.copyOf(types);
+    }
+
+    /**
      * Stops the host as {@link PaxosNode#close} stops a node. The other hosts notice that its connections end, and elect leaders for its
      * groups at once.
      */

@@ -39,7 +39,7 @@ final class Counts implements NodeMeter {
         this.node = node;
         this.series = series;
         this.looks = new Looks(node, series);
-        this.failures = new Failures(series);
+        this.failures = new Failures(series, "paxos.calls.failed", Tags.empty());
         this.propose = series.timer("paxos.propose", "From a command to its answer", Tags.empty());
         for (Consistency each : Consistency.values()) {
             reads.put(

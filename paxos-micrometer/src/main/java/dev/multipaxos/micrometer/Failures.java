@@ -24,13 +24,13 @@ final class Failures {
     private final Map<Class<?>, Counter> counters = new HashMap<>(); // does not change
     private final Counter others; // what a query threw, for instance
 
-    Failures(Series series) {
-        KINDS.forEach(kind -> counters.put(kind, counter(series, kind.getSimpleName())));
-        others = counter(series, "other");
+    Failures(Series series, String name, Tags tags) {
+        KINDS.forEach(kind -> counters.put(kind, counter(series, name, tags.and("reason", kind.getSimpleName()))));
+        others = counter(series, name, tags.and("reason", "other"));
     }
 
-    private static Counter counter(Series series, String reason) {
-        return series.counter("paxos.calls.failed", "Calls that failed or were refused", Tags.of("reason", reason));
+    private static Counter counter(Series series, String name, Tags tags) {
+        return series.counter(name, "Calls that failed or were refused", tags);
     }
 
     void count(Throwable cause) {

@@ -2,6 +2,7 @@ package dev.multipaxos.micrometer;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.multipaxos.PaxosHost;
 import io.micrometer.core.instrument.Meter;
 import io.micrometer.core.instrument.Tag;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
@@ -36,9 +37,11 @@ class MetricsPageTest {
 
     @Test
     void the_page_lists_every_metric_with_its_names_and_tags() throws IOException {
-        try (Sums sums = new Sums(3)) {
+        try (Sums sums = new Sums(3);
+                PaxosHost host = Sums.host()) {
             PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
             new PaxosMetrics(sums.node(1)).bindTo(registry);
+            new HostMetrics(host).bindTo(registry);
             String exported = registry.scrape();
             Set<String> measured = new TreeSet<>();
             for (Meter meter : registry.getMeters()) {

@@ -3,7 +3,9 @@ package dev.multipaxos.micrometer;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.multipaxos.Codec;
+import dev.multipaxos.GroupType;
 import dev.multipaxos.Membership;
+import dev.multipaxos.PaxosHost;
 import dev.multipaxos.PaxosNode;
 import dev.multipaxos.Snapshot;
 import dev.multipaxos.StateMachine;
@@ -42,6 +44,18 @@ final class Sums implements AutoCloseable {
         public void restore(InputStream in) throws IOException {
             sum = new DataInputStream(in).readLong();
         }
+    }
+
+    static final GroupType<?, Long, Long> TYPE = GroupType.of("sum", name -> new Sum(), Codec.int64(), Codec.int64());
+
+    /** {@return a host that is alone} */
+    static PaxosHost host() {
+        return PaxosHost.builder()
+                .member(1, Membership.of("1=local:1"))
+                .storage(new MemoryStorage())
+                .transport(new LocalNetwork(1).transport(1))
+                .types(TYPE)
+                .start();
     }
 
     final LocalNetwork network = new LocalNetwork(1);

@@ -1,0 +1,63 @@
+package dev.multipaxos.micrometer;
+
+import dev.multipaxos.Consistency;
+import dev.multipaxos.NodeMeter;
+import io.micrometer.core.instrument.Counter;
+import io.micrometer.core.instrument.Tags;
+import io.micrometer.core.instrument.Timer;
+import java.util.concurrent.TimeUnit;
+
+/** What all groups of one type do on a host, counted in a registry. Thread-safe. */
+final class TypeCounts implements NodeMeter {
+
+    private final Failures failures;
+    private final Timer propose;
+    private final Timer read;
+    private final Timer apply;
+    private final Timer snapshot;
+    private final Counter commands;
+    private final Counter leaderChanges;
+
+    TypeCounts(Series series, String type) {
+        Tags tags = Tags.of("type", type);
+        failures = new Failures(series, "paxos.host.calls.failed", tags);
+        propose = series.timer("paxos.host.propose", "From a command of this process to its answer", tags);
+        read = series.timer("paxos.host.read", "From a read of this process to its answer", tags);
+        apply = series.timer("paxos.host.apply", "To execute the commands of a slot", tags);
+        snapshot = series.timer("paxos.host.snapshot", "To write a snapshot", tags);
+        commands = series.counter("paxos.host.commands", "Commands in the slots that were executed", tags);
+        leaderChanges =
+                series.counter("paxos.host.leader.changes", "How often a group followed another leader, or none", tags);
+    }
+
+    @Override
+    public void commandAnswered(long nanos) {
+        propose.record(nanos, TimeUnit.NANOSECONDS);
+    }
+
+    @Override
+    public void readAnswered(Consistency consistency, long nanos) {
+        read.record(nanos, TimeUnit.NANOSECONDS);
+    }
+
+    @Override
+    public void callFailed(Throwable cause) {
+        failures.count(cause);
+    }
+
+    @Override
+    public void slotExecuted(long slot, int count, int bytes, long nanos) {
+        apply.record(nanos, TimeUnit.NANOSECONDS);
+        commands.increment(count);
+    }
+
+    @Override
+    public void snapshotWritten(long bytes, long nanos) {
+        snapshot.record(nanos, TimeUnit.NANOSECONDS);
+    }
+
+    @Override
+    public void leaderChanged(int leader) {
+        leaderChanges.increment();
+    }
+}

@@ -1,0 +1,43 @@
+package dev.multipaxos.micrometer;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.multipaxos.PaxosHost;
+import io.micrometer.core.instrument.MockClock;
+import io.micrometer.core.instrument.Timer;
+import io.micrometer.core.instrument.simple.SimpleConfig;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import org.junit.jupiter.api.Test;
+
+class HostMetricsTest {
+
+    @Test
+    void groups_are_measured_together_until_the_metrics_are_closed() {
+        MockClock clock = new MockClock();
+        SimpleMeterRegistry registry = new SimpleMeterRegistry(SimpleConfig.DEFAULT, clock);
+        try (PaxosHost host = Sums.host()) {
+            HostMetrics metrics = new HostMetrics(host);
+            metrics.bindTo(registry);
+            int meters = registry.getMeters().size();
+            Timer propose = registry.get("paxos.host.propose")
+                    .tags("type", "sum", "member", "1")
+                    .timer();
+            assertThat(registry.get("paxos.host.groups").gauge().value()).isZero();
+
+            host.create(Sums.TYPE, "alice").join().propose(1L).join();
+            host.create(Sums.TYPE, "bob").join().propose(1L).join();
+            clock.addSeconds(1);
+
+            Sums.await(() -> propose.count() == 2);
+            Sums.await(() -> registry.get("paxos.host.commands").counter().count() >= 2);
+            assertThat(registry.get("paxos.host.groups").gauge().value()).isEqualTo(2);
+            assertThat(registry.getMeters()).hasSize(meters);
+
+            metrics.close();
+            host.group(Sums.TYPE, "bob").propose(1L).join();
+
+            assertThat(registry.getMeters()).isEmpty();
+            assertThat(propose.count()).isEqualTo(2);
+        }
+    }
+}
