@@ -153,7 +153,7 @@ final class GroupCalls implements Route {
         }
     }
 
-    /** Who has just refused is asked first: its answer comes behind its other refusals, which make failures definite. */
+    /** Who has just refused is asked first: its answer follows its other refusals, which make failures definite. */
     private int nextHost() {
         if (troubles == 1 && silences == 0 && called.contains(tried)) {
             return tried;
@@ -358,7 +358,7 @@ final class GroupCalls implements Route {
             leave(
                     host != 0
                             ? "it does not answer"
-                            : "it does not say where the group is; for a name that it does not know it needs most hosts");
+                            : "it does not say where the group is; for an unknown name it needs most hosts");
         } else if (queries.isLeftAlone(now, 2 * shared.retryNanos)) {
             queries.onLost();
         }
