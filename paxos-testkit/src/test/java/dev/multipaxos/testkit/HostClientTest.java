@@ -32,7 +32,6 @@ import dev.multipaxos.wire.ReadTerms;
 import dev.multipaxos.wire.WireException;
 import java.io.IOException;
 import java.lang.reflect.InvocationHandler;
-import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -232,13 +231,11 @@ class HostClientTest {
     }
 
     @Test
-    void an_idle_session_lapses_unless_the_state_machine_minds() throws ReflectiveOperationException {
+    void an_idle_session_lapses_unless_the_state_machine_minds() {
         var plain = GroupType.of("plain", name -> new Sessions(), Codec.int64(), Codec.int64());
         var minding = GroupType.of("minding", name -> new Minding(), Codec.int64(), Codec.int64());
-        HostClient.Builder hasty = through(1);
-        Method interval = HostClient.Builder.class.getDeclaredMethod("keepAliveInterval", Duration.class);
-        interval.setAccessible(true);
-        interval.invoke(hasty, Duration.ofMillis(50));
+        assertThatThrownBy(through(1).sessionIdle(Duration.ofMinutes(1))::start).hasMessageContaining("sessionIdle");
+        HostClient.Builder hasty = through(1).sessionIdle(Duration.ofMillis(50));
         try (PaxosHost host = alone().types(plain, minding).start()) {
             host.create(plain, "plain").join();
             var locks = host.create(minding, "locks").join();

@@ -321,9 +321,15 @@ public final class HostClient implements AutoCloseable {
             return this;
         }
 
-        /** Changes how long a session may be idle; only tests have reason to. */
-        Builder keepAliveInterval(Duration value) {
-            told.keepAliveInterval(value);
+        /**
+         * Changes after how long without a command a session lapses, or is renewed; 20 s unless called. With less, a
+         * client that calls many groups once each forgets them sooner, and sessions are opened and renewed more often.
+         *
+         * @param sessionIdle from 1 ms to 20 s
+         * @return this
+         */
+        public Builder sessionIdle(Duration sessionIdle) {
+            told.keepAliveInterval(Objects.requireNonNull(sessionIdle, "sessionIdle"));
             return this;
         }
 

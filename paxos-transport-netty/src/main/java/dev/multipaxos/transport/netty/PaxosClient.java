@@ -495,7 +495,7 @@ public final class PaxosClient<C, R> implements AutoCloseable {
             return this;
         }
 
-        /** Changes how long a session may be idle; only tests have reason to. */
+        /** Changes how long a session may be idle, for tests and {@link HostClient.Builder#sessionIdle}. */
         Builder<C, R> keepAliveInterval(Duration value) {
             keepAliveInterval = value;
             return this;
@@ -542,6 +542,11 @@ public final class PaxosClient<C, R> implements AutoCloseable {
                     valueBytesMax >= 1 && valueBytesMax <= SubmitFrames.payloadBytesMax(frameBytesMax),
                     "valueBytes " + valueBytesMax + " must be between 1 and what fits into a frame of "
                             + frameBytesMax);
+            check(
+                    problems,
+                    keepAliveInterval.compareTo(Duration.ofMillis(1)) >= 0
+                            && keepAliveInterval.compareTo(Timing.SESSION_TIMEOUT.dividedBy(3)) <= 0,
+                    "sessionIdle " + keepAliveInterval + " must be between 1 ms and 20 s");
             check(problems, group >= 1, "group " + group + " must be positive");
             Certificates certificates = null;
             try {
