@@ -43,16 +43,21 @@ public final class HostClient implements AutoCloseable {
     private final ClientThread thread;
     private final Queue<Submitted> submitted = new ConcurrentLinkedQueue<>();
 
-    private HostClient(PaxosClient.Builder<?, ?> told) {
-        ClientSettings settings = told.settings();
-        callDeadline = told.deadline;
-        payloadBytesMax = told.valueBytesMax;
-        room = new CallRoom(told.callsMax, told.bytesMax);
-        EventLoops loops = new EventLoops(1, told.nativeEpoll, "paxos-client", Level.DEBUG);
+    HostClient(
+            ClientSettings settings,
+            Duration deadline,
+            int valueBytesMax,
+            int callsMax,
+            long bytesMax,
+            boolean nativeEpoll) {
+        callDeadline = deadline;
+        payloadBytesMax = valueBytesMax;
+        room = new CallRoom(callsMax, bytesMax);
+        EventLoops loops = new EventLoops(1, nativeEpoll, "paxos-client", Level.DEBUG);
         Resolver resolver = new Resolver("paxos-client-resolver");
         callbacks = new Callbacks(loops.next(), room::isTaken, this::expire);
         // What is open may be queued again before its first copy is written.
-        long outboundBytesMax = 2 * told.bytesMax + settings.frameBytesMax();
+        long outboundBytesMax = 2 * bytesMax + settings.frameBytesMax();
         runtime = new HostClientRuntime(settings, loops, callbacks, resolver, outboundBytesMax);
         thread = new ClientThread(settings, loops, resolver, callbacks, runtime, this::handOver, this::failSubmitted);
         thread.start();
@@ -340,7 +345,7 @@ public final class HostClient implements AutoCloseable {
          * @throws PaxosException.InvalidConfiguration if anything that was given makes no sense, naming all of it
          */
         public HostClient start() {
-            return new HostClient(told);
+            return told.startForHosts();
         }
     }
 }

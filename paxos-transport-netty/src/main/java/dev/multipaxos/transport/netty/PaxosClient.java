@@ -363,15 +363,15 @@ public final class PaxosClient<C, R> implements AutoCloseable {
         private final Codec<C> commands;
         private final Codec<R> answers;
         private List<String> servers = List.of();
-        Duration deadline = Duration.ofSeconds(10);
+        private Duration deadline = Duration.ofSeconds(10);
         private Duration retryInterval = Duration.ofSeconds(1);
         private Duration connectDeadline = Duration.ofSeconds(2);
-        int callsMax = 4_096;
-        long bytesMax = 16 << 20;
-        int valueBytesMax = Limits.defaults().valueBytes();
+        private int callsMax = 4_096;
+        private long bytesMax = 16 << 20;
+        private int valueBytesMax = Limits.defaults().valueBytes();
         private int frameBytesMax = Limits.defaults().frameBytes();
         private int group = 1;
-        boolean nativeEpoll = true;
+        private boolean nativeEpoll = true;
         private @Nullable Tls tls;
         private Duration keepAliveInterval = Timing.SESSION_TIMEOUT.dividedBy(3);
 
@@ -511,8 +511,12 @@ public final class PaxosClient<C, R> implements AutoCloseable {
             return new PaxosClient<>(this, settings());
         }
 
-        /** Checks all that was given, also for a {@link HostClient}. */
-        ClientSettings settings() {
+        HostClient startForHosts() {
+            return new HostClient(settings(), deadline, valueBytesMax, callsMax, bytesMax, nativeEpoll);
+        }
+
+        /** Checks all that was given. */
+        private ClientSettings settings() {
             List<String> problems = new ArrayList<>();
             List<HostPort> addresses = new ArrayList<>();
             for (String server : servers) {
