@@ -176,6 +176,11 @@ public sealed interface ClientMessage {
             return register.members().nodes();
         }
 
+        /** {@return whether a node was a member, and was removed} */
+        public boolean isRemoved(int node) {
+            return register.isRemoved(node);
+        }
+
         /** {@return where members can be reached, by their ids; those of whom nobody has said it are missing} */
         public Map<Integer, String> addresses() {
             Map<Integer, String> addresses = new TreeMap<>();

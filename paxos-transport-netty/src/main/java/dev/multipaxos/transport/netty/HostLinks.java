@@ -140,7 +140,7 @@ final class HostLinks {
             }
         });
         for (Link to : List.copyOf(links.values())) {
-            if (hosts.register().isRemoved(to.host)) {
+            if (hosts.isRemoved(to.host)) {
                 to.onDisconnected();
                 links.remove(to.host);
                 addresses.remove(to.host);
