@@ -284,8 +284,7 @@ final class MemberChanges implements MemberDesk {
         List<Voter> voters = new ArrayList<>();
         Set<String> zones = new HashSet<>();
         for (int node : nodes) {
-            long named = register.members().storage(node);
-            long storage = named == 0 ? replica.storage(node) : named;
+            long storage = storage(register, node);
             if (storage == 0) {
                 return waiting(wish, node, 0, reason(node, 0));
             }
@@ -332,6 +331,13 @@ final class MemberChanges implements MemberDesk {
         return awaited == null
                 ? waiting(wish, 0, 0, "")
                 : waiting(wish, awaited.node(), awaited.slots(), reason(awaited.node(), awaited.slots()));
+    }
+
+    /** A founder that is away may not have spoken in this life. It would be let in only with its pinned storage. */
+    private long storage(Register register, int node) {
+        long named = register.members().storage(node);
+        long known = named == 0 ? replica.storage(node) : named;
+        return known == 0 ? parts.handshake().pinnedStorage(node) : known;
     }
 
     /** {@return why a change waits for a node: one that was refused here does not know more than that} */
