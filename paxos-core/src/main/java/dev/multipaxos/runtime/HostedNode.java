@@ -214,6 +214,11 @@ public final class HostedNode<C, R> {
         gate().reachable(member, isReached);
     }
 
+    /** A group need not hear all members before it uses what all hosts can read: it may be created while one is away. */
+    public void trust(HostedNode<?, ?> catalog) {
+        parts.raising().trust(catalog.parts.levels());
+    }
+
     /** A member of a group has left it. */
     public void forget(int member) {
         gate().reachable(member, false);

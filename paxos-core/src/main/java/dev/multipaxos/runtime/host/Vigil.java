@@ -35,6 +35,7 @@ final class Vigil {
         this.node = node;
         this.replica = node.replica();
         this.entry = entry;
+        node.trust(host.catalogNode());
     }
 
     /** The catalog says something new of the group. */

@@ -34,6 +34,7 @@ public final class Raising {
     private Levels proposed = Levels.NONE; // since this node leads
     private boolean due = true; // it is time to look
     private String waitsFor = "";
+    private @Nullable AgreedLevels ofHosts;
 
     /**
      * Begins.
@@ -73,6 +74,15 @@ public final class Raising {
                 .filter(node -> node != identity.node())
                 .toList();
         due = true;
+    }
+
+    /** The members run on hosts, which can all read what their catalog says, and all know events. */
+    public void trust(AgreedLevels catalog) {
+        ofHosts = catalog;
+    }
+
+    private Levels ofAbsent() {
+        return ofHosts == null ? Levels.NONE : ofHosts.now().raisedTo(Levels.EVENTS);
     }
 
     /** What was proposed may never be chosen. */
@@ -170,7 +180,7 @@ public final class Raising {
         Levels common = own;
         boolean alike = true;
         for (int other : others) {
-            Levels theirs = reached.contains(other) ? handshake.levels(other) : Levels.NONE;
+            Levels theirs = reached.contains(other) ? handshake.levels(other) : ofAbsent();
             common = common.common(theirs);
             alike &= theirs.valueBytes() == own.valueBytes() && theirs.frameBytes() == own.frameBytes();
         }
