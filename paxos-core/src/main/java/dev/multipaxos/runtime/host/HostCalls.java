@@ -205,14 +205,20 @@ public final class HostCalls {
             HostedGroup<S, C, R> group = find(type, name);
             return !isPlacedHere(type, name) || (group != null && (group.running() != null || group.failure() != null));
         };
-        return told(() -> (isPlacedHere(type, name) ? CompletableFuture.completedFuture(true) : current(deadline))
-                .thenCompose(ignored -> awaitInTurn(name, isDecided, deadlineNanos))
+        // A catalog that lags may place here an earlier group of the name, so only a current one can say no.
+        Supplier<CompletableFuture<Boolean>> decided = () -> awaitInTurn(name, isDecided, deadlineNanos);
+        return told(() -> (isPlacedHere(type, name)
+                        ? decided.get().thenApply(ignored -> true)
+                        : CompletableFuture.completedFuture(false))
+                .thenCompose(waited -> waited && isPlacedHere(type, name)
+                        ? CompletableFuture.completedFuture(true)
+                        : current(left(deadlineNanos)).thenCompose(ignored -> decided.get()))
                 .thenComposeAsync(
-                        ignored -> call.apply(
-                                open(type, name),
-                                Duration.ofNanos(
-                                        Math.max(1, deadlineNanos - host.time().nanoTime()))),
-                        host.callbacks()::execute));
+                        ignored -> call.apply(open(type, name), left(deadlineNanos)), host.callbacks()::execute));
+    }
+
+    private Duration left(long deadlineNanos) {
+        return Duration.ofNanos(Math.max(1, deadlineNanos - host.time().nanoTime()));
     }
 
     /** A group that is slow to open takes no more of the room than one that runs. */
