@@ -23,6 +23,14 @@ module dev.multipaxos {
             dev.multipaxos.testkit;
     exports dev.multipaxos.runtime.execution to
             dev.multipaxos.testkit;
+    exports dev.multipaxos.runtime.host to
+            dev.multipaxos.testkit;
+    exports dev.multipaxos.runtime.host.catalog to
+            dev.multipaxos.testkit;
+    exports dev.multipaxos.runtime.host.journal to
+            dev.multipaxos.testkit;
+    exports dev.multipaxos.runtime.snapshot to
+            dev.multipaxos.testkit;
     exports dev.multipaxos.runtime.loop to
             dev.multipaxos.testkit;
     exports dev.multipaxos.runtime.session to

@@ -6,6 +6,8 @@
   </appender>
   <!-- these tests stop nodes on purpose -->
   <logger name="dev.multipaxos.runtime.NodeRuntime" level="OFF"/>
+  <logger name="dev.multipaxos.runtime.host.HostLoop" level="OFF"/>
+  <logger name="dev.multipaxos.runtime.host.HostedGroup" level="OFF"/>
   <!-- frames that come before their sender is known are dropped, which the simulator brings about all the time -->
   <logger name="dev.multipaxos.runtime.MemberFrames" level="ERROR"/>
   <!-- and its disks fail and its clocks jump on purpose -->

@@ -44,6 +44,10 @@ final class Plants {
                     LeakMutants.all(),
                     NettyMutants.all(),
                     EnduranceMutants.all(),
+                    HostMutants.catalog(),
+                    HostMutants.rest(),
+                    HostMutants.sharing(),
+                    HostMutants.journal(),
                     PendingMutants.all())
             .<Plant>flatMap(List::stream)
             .toList();

@@ -1,0 +1,227 @@
+package dev.multipaxos.testkit.sim;
+
+import dev.multipaxos.wire.GroupEntry;
+import java.time.Duration;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/**
+ * Calls, changes of the catalog and faults for simulated hosts. A seed draws which kinds there are. Only one host ever
+ * loses data, and then all groups have three members or more, so every group must get over it.
+ */
+@SuppressWarnings("FutureReturnValueIgnored") // The witness judges the answers.
+final class HostChaos {
+
+    /** What may happen. */
+    enum Kind {
+        KILL,
+        POWER_LOSS,
+        POWER_LOSS_IN_OPERATION,
+        POWER_LOSS_AFTER_RENAME,
+        BLACKOUT,
+        ROT,
+        FULL_DISK,
+        LOSS,
+        LATENESS,
+        ONE_WAY_CUT,
+        CUT,
+        ISOLATION,
+        HANG_UP,
+        STALL,
+        THROW,
+        REMOVE,
+        MOVE,
+        RENEW,
+        PREFER,
+        JOIN,
+        SPREAD,
+        RETIRE
+    }
+
+    private static final int HOSTS_MAX = 6;
+    private static final Duration DEADLINE = Duration.ofSeconds(1);
+
+    private final SteppedHosts world;
+    private final SplittableRandom random;
+    private final List<Kind> kinds;
+    private final List<String> names;
+    private final int frail;
+    private boolean isOver;
+
+    HostChaos(SteppedHosts world, List<Kind> kinds, int groups) {
+        this.world = world;
+        this.random = world.random.split();
+        this.kinds = kinds;
+        this.names = IntStream.range(0, groups).mapToObj(i -> "g" + i).toList();
+        this.frail = any(world.all()).id;
+        world.note("there are " + kinds);
+    }
+
+    /** {@return the only host that may lose data} */
+    SteppedHost frail() {
+        return world.host(frail);
+    }
+
+    private <T> T any(List<T> all) {
+        return all.get(random.nextInt(all.size()));
+    }
+
+    /** {@return mostly less than an election time, and up to three seconds} */
+    private long someNanos() {
+        return random.nextLong(50_000_000L << random.nextInt(7));
+    }
+
+    private void afterAWhile(Runnable action) {
+        world.later(someNanos(), () -> {
+            if (!isOver) {
+                action.run();
+            }
+        });
+    }
+
+    /** Creates all groups. Of many only the first ones may be large. */
+    void createAll() {
+        names.stream().map(name -> create(any(world.up()), name)).toList().forEach(world::await);
+    }
+
+    private CompletableFuture<Integer> create(SteppedHost at, String name) {
+        Ledger.Kind kind = any(List.of(Ledger.Kind.values()));
+        int least = kinds.contains(Kind.ROT) ? 3 : 1;
+        int replicas = random.nextInt(4) > 0
+                ? 3
+                : random.nextInt(least, Math.min(5, world.all().size()) + 1);
+        return at.calls()
+                .create(
+                        at.type(kind == Ledger.Kind.LARGE && name.length() > 2 ? Ledger.Kind.SMALL : kind),
+                        name,
+                        replicas);
+    }
+
+    /** Lets so many seconds pass. In each of them other groups are called, and the rest can go to rest. */
+    void rage(int seconds) {
+        int ticksBetweenFaults = 5 << random.nextInt(4);
+        for (int second = 0; second < seconds; second++) {
+            List<String> busy =
+                    names.stream().filter(name -> random.nextBoolean()).toList();
+            for (int tick = 0; tick < 100; tick++) {
+                for (int calls = random.nextInt(2 + busy.size() / 50); calls > 0 && !busy.isEmpty(); calls--) {
+                    call(any(busy));
+                }
+                if (random.nextInt(ticksBetweenFaults) == 0 && !world.up().isEmpty()) {
+                    strike(any(kinds), any(world.up()), any(world.all()).id, any(names));
+                }
+                if (random.nextInt(12) == 0) {
+                    start(any(world.all()));
+                }
+                world.pass(Duration.ofMillis(10));
+            }
+        }
+        isOver = true;
+    }
+
+    private void start(SteppedHost host) {
+        if (!host.isUp() && kinds.contains(Kind.POWER_LOSS_IN_OPERATION) && random.nextInt(4) == 0) {
+            host.losePowerIn(random.nextInt(60));
+        }
+        host.start();
+    }
+
+    private void call(String name) {
+        SteppedHost at = any(world.all());
+        if (!at.isUp()) {
+            return;
+        }
+        if (at.runtime().catalog().group(name) == null) {
+            create(at, name);
+        } else if (random.nextInt(4) == 0) {
+            world.read(at.id, name, DEADLINE);
+        } else {
+            world.propose(at.id, name, Duration.ofNanos(random.nextInt(8) == 0 ? someNanos() : 0), DEADLINE);
+        }
+    }
+
+    private void strike(Kind kind, SteppedHost host, int other, String name) {
+        world.note(kind + " at host " + host.id + ", with host " + other + " or " + name);
+        HostNetwork network = world.network;
+        switch (kind) {
+            case KILL -> host.kill();
+            case POWER_LOSS -> host.losePower();
+            case POWER_LOSS_IN_OPERATION -> host.losePowerIn(random.nextInt(40));
+            case POWER_LOSS_AFTER_RENAME -> host.losePowerAfterRename(random.nextInt(6));
+            case BLACKOUT -> world.up().forEach(SteppedHost::losePower);
+            case ROT -> rot(world.host(frail));
+            case FULL_DISK -> {
+                host.disk.fill(random.nextInt(8 * world.segmentBytes));
+                afterAWhile(host.disk::makeRoom);
+            }
+            case LOSS -> {
+                network.loss = random.nextDouble(0.4);
+                afterAWhile(() -> network.loss = 0);
+            }
+            case LATENESS -> {
+                network.lateness = random.nextDouble();
+                afterAWhile(() -> network.lateness = 0);
+            }
+            case ONE_WAY_CUT -> cut(host.id, other);
+            case CUT -> {
+                cut(host.id, other);
+                cut(other, host.id);
+            }
+            case ISOLATION -> {
+                network.isolate(host.id);
+                afterAWhile(() -> network.rejoin(host.id));
+            }
+            case HANG_UP -> network.hangUp(host.id);
+            case STALL -> host.stall(any(host.threads()), Duration.ofNanos(someNanos()));
+            case THROW -> Stream.ofNullable(host.open(name)).forEach(open -> open.machine().throwsNext = true);
+            case REMOVE -> host.calls().remove(name, false).thenAccept(id -> world.witness.ended(name, id));
+            case MOVE -> move(host, name);
+            case RENEW -> {
+                int on = kinds.contains(Kind.ROT) ? frail : other;
+                host.calls().move(name, on, on);
+            }
+            case PREFER -> host.calls().prefer(name, other);
+            case JOIN -> {
+                if (world.all().size() < HOSTS_MAX) {
+                    world.join();
+                }
+            }
+            case SPREAD -> host.calls().spread();
+            case RETIRE -> {
+                if (host.runtime().catalog().hosts().stream()
+                                .filter(one -> !world.isRetired(one.id()))
+                                .count()
+                        > 3) {
+                    world.retire(host, other);
+                }
+            }
+        }
+    }
+
+    private void rot(SteppedHost host) {
+        host.disk.rot(random);
+        if (host.isUp() && random.nextBoolean()) {
+            host.scrub();
+        }
+    }
+
+    private void cut(int from, int to) {
+        world.network.cut(from, to);
+        afterAWhile(() -> world.network.mend(from, to));
+    }
+
+    private void move(SteppedHost at, String name) {
+        GroupEntry entry = at.runtime().catalog().group(name);
+        if (entry == null || entry.ending()) {
+            return;
+        }
+        List<SteppedHost> free =
+                world.all().stream().filter(host -> entry.on(host.id) == null).toList();
+        if (!free.isEmpty()) {
+            at.calls().move(name, any(entry.hosts()), any(free).id);
+        }
+    }
+}

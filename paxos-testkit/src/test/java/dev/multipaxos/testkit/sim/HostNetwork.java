@@ -1,0 +1,211 @@
+package dev.multipaxos.testkit.sim;
+
+import static java.util.Objects.requireNonNull;
+
+import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.spi.Transport;
+import dev.multipaxos.wire.Beat;
+import dev.multipaxos.wire.FoundingRecord;
+import dev.multipaxos.wire.PeerCodec;
+import dev.multipaxos.wire.WireException;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/** The network between simulated hosts. Each dials the others, and sends over the connection that it has dialled. */
+final class HostNetwork {
+
+    private static final long LATENCY_NANOS = 200_000;
+
+    private record Way(int from, int to) {}
+
+    /** Says which frames get through. */
+    interface Filter {
+        boolean passes(int from, int to, Bytes frame);
+    }
+
+    /** The part of all frames that is lost. */
+    double loss;
+
+    /** The part of all frames that is late, and overtaken by others. */
+    double lateness;
+
+    /** Is asked of each ordinary frame when it is sent. */
+    Filter filter = (from, to, frame) -> true;
+
+    private final SteppedHosts world;
+    private final Map<Integer, End> ends = new TreeMap<>();
+    private final Set<Way> cuts = new HashSet<>();
+
+    HostNetwork(SteppedHosts world) {
+        this.world = world;
+    }
+
+    /** {@return whether a frame is neither a beat nor one of the catalog} */
+    static boolean isOfGroup(Bytes frame) {
+        try {
+            return !Beat.isIn(frame) && PeerCodec.address(frame).group() != FoundingRecord.CATALOG;
+        } catch (WireException e) {
+            throw new AssertionError(e);
+        }
+    }
+
+    /** Frames vanish in one direction, and nobody is told. */
+    void cut(int from, int to) {
+        cuts.add(new Way(from, to));
+    }
+
+    void mend(int from, int to) {
+        cuts.remove(new Way(from, to));
+    }
+
+    void isolate(int host) {
+        for (SteppedHost other : world.all()) {
+            cut(host, other.id);
+            cut(other.id, host);
+        }
+    }
+
+    void rejoin(int host) {
+        cuts.removeIf(way -> way.from() == host || way.to() == host);
+    }
+
+    void heal() {
+        cuts.clear();
+        filter = (from, to, frame) -> true;
+        loss = 0;
+        lateness = 0;
+    }
+
+    /** All connections to a host end, and the others notice it. */
+    void hangUp(int host) {
+        for (End end : ends.values()) {
+            if (end.links.remove(host) != null) {
+                end.receiver().onPeerDisconnected(host);
+            }
+        }
+    }
+
+    /** The transport of one life of a host. */
+    final class End implements Transport {
+        private final int id;
+        private final Set<Integer> wanted = new TreeSet<>();
+        private final Map<Integer, End> links = new TreeMap<>();
+        private final List<Runnable> unflushed = new ArrayList<>();
+        private @Nullable Receiver receiver;
+
+        End(int id) {
+            this.id = id;
+        }
+
+        private Receiver receiver() {
+            return requireNonNull(receiver);
+        }
+
+        void dial() {
+            for (int peer : wanted) {
+                End other = ends.get(peer);
+                if (other != null
+                        && !links.containsKey(peer)
+                        && !cuts.contains(new Way(id, peer))
+                        && !cuts.contains(new Way(peer, id))) {
+                    greet(other);
+                }
+            }
+        }
+
+        private void greet(End other) {
+            Verdict theirs =
+                    other.receiver().onHello(0, "host " + id, receiver().hello(other.id));
+            Bytes answer = theirs.refusal() != null
+                    ? theirs.answer()
+                    : other.receiver().hello(id);
+            if (answer.length() > 0
+                    && receiver().onHello(other.id, "host " + other.id, answer).refusal() == null
+                    && theirs.refusal() == null) {
+                links.put(other.id, other);
+                receiver().onPeerConnected(other.id);
+            }
+        }
+
+        @Override
+        public int start(String bind, int frameBytesMax, Receiver target) {
+            receiver = target;
+            hangUp(id);
+            ends.put(id, this);
+            return 1;
+        }
+
+        @Override
+        public void connect(int peer, String address) {
+            wanted.add(peer);
+        }
+
+        @Override
+        public void disconnect(int peer) {
+            wanted.remove(peer);
+            links.remove(peer);
+        }
+
+        @Override
+        public boolean send(int peer, Bytes head, Bytes body) {
+            End other = links.get(peer);
+            Bytes frame = SimulatedTransport.frame(head, body);
+            return other != null
+                    && (!filter.passes(id, peer, frame)
+                            || unflushed.add(() -> carry(other, frame, to -> to.onPeer(id, frame))));
+        }
+
+        @Override
+        public boolean sendBulk(int peer, Bytes head, Bytes body) {
+            End other = links.get(peer);
+            if (other != null) {
+                Bytes frame = SimulatedTransport.frame(head, body);
+                carry(other, frame, to -> to.onBulk(id, frame));
+            }
+            return other != null;
+        }
+
+        private void carry(End other, Bytes frame, Consumer<Receiver> arrival) {
+            world.witness.sent(frame);
+            SplittableRandom random = world.random;
+            if (cuts.contains(new Way(id, other.id)) || random.nextDouble() < loss) {
+                return;
+            }
+            long late = random.nextDouble() < lateness ? random.nextLong(LATENCY_NANOS << random.nextInt(13)) : 0;
+            world.later(LATENCY_NANOS + late, () -> {
+                if (other.equals(ends.get(other.id))) {
+                    arrival.accept(other.receiver());
+                    other.receiver().onBurstEnd();
+                    world.host(other.id).wakeLoop();
+                }
+            });
+        }
+
+        @Override
+        public boolean sendToClient(long connection, Bytes head, Bytes body) {
+            return false;
+        }
+
+        @Override
+        public void closeClient(long connection) {}
+
+        @Override
+        public void flush() {
+            unflushed.forEach(Runnable::run);
+            unflushed.clear();
+        }
+
+        @Override
+        public void close() {
+            ends.remove(id, this);
+        }
+    }
+}

@@ -1,0 +1,106 @@
+package dev.multipaxos.testkit.sim;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.multipaxos.wire.Beat;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+/** What one group does must not harm the others on its simulated host. */
+class HostSharingTest {
+
+    private final SteppedHosts world = new SteppedHosts(1);
+
+    private List<CompletableFuture<Long>> flood(String name, int calls) {
+        return Stream.generate(() -> world.propose(1, name)).limit(calls).toList();
+    }
+
+    @Test
+    void a_noisy_group_starves_no_other() {
+        world.limits = world.limits.withPendingCalls(200);
+        world.found(3);
+        world.createMany(2);
+        for (int round = 0; round < 5; round++) {
+            assertThat(flood("g0", 300)).anyMatch(CompletableFuture::isCompletedExceptionally);
+            CompletableFuture<Long> quiet = world.propose(1, "g1");
+            world.pass(world.timing.heartbeat());
+            assertThat(quiet).isCompleted();
+        }
+        new HostSimulation(world).checkAllServe();
+    }
+
+    @Test
+    void a_slow_state_machine_lets_the_others_take_turns() {
+        world.found(3);
+        world.createMany(2);
+        new HostSimulation(world).checkAllServe();
+        SteppedHost host = world.host(1);
+        host.stall("apply", SteppedHosts.PATIENCE);
+        for (int slot = 0; slot < 60; slot++) {
+            world.await(world.propose(2, "g0"));
+        }
+        CompletableFuture<Long> slowCount = world.propose(1, "g1").thenApply(line -> host.ledger("g0").count);
+        world.pass(world.elections(1));
+        host.ledger("g0").whileApplying = () -> world.spend(Duration.ofMillis(1));
+        host.heal();
+        assertThat(world.await(slowCount)).isLessThan(40);
+    }
+
+    /** Time passes within the command, so the steps that are taken meanwhile are those of a second thread. */
+    @Test
+    void a_state_machine_that_hangs_gets_no_second_thread_and_holds_up_no_other() {
+        world.found(3);
+        world.createMany(2);
+        Ledger hanging = world.host(1).ledger("g0");
+        hanging.whileApplying = () -> {
+            hanging.whileApplying = () -> {};
+            world.await(world.propose(2, "g0"));
+            world.await(world.propose(1, "g1"));
+            world.pass(Duration.ofMillis(1_100));
+            assertThat(hanging.count).isZero();
+            assertThat(world.host(1).runtime().status().hanging()).containsExactly("g0");
+        };
+        world.await(world.propose(1, "g0"));
+        new HostSimulation(world).checkAllRest();
+    }
+
+    @Test
+    void a_state_machine_that_throws_stops_one_member_and_another_one_leads() {
+        world.found(3);
+        world.createMany(2);
+        int leader = world.leader("g0");
+        world.host(leader).ledger("g0").throwsNext = true;
+        CompletableFuture<Long> fatal = world.propose(leader, "g0");
+        world.pass(world.elections(4));
+
+        assertThat(fatal).isCompletedExceptionally();
+        assertThat(world.leader("g0")).isNotIn(0, leader);
+        assertThat(world.await(world.propose(leader, "g1"))).isOne();
+        assertThat(world.host(leader).runtime().status().pendingCalls()).isZero();
+    }
+
+    @Test
+    void beats_leave_in_the_middle_of_a_long_turn() {
+        world.found(3);
+        List<String> names = world.createMany(270);
+        StringBuilder sent = new StringBuilder();
+        world.network.filter = (from, to, frame) -> {
+            if (from == 1 && HostNetwork.isOfGroup(frame)) {
+                world.spend(Duration.ofNanos(200_000));
+                sent.append('g');
+            } else if (from == 1 && Beat.isIn(frame)) {
+                sent.append('b');
+            }
+            return true;
+        };
+        List<CompletableFuture<Long>> calls =
+                names.stream().map(name -> world.propose(1, name)).toList();
+        assertThat(world.host(1).runtime().turn()).isNull();
+        assertThat(sent).contains("gbbg");
+        world.network.heal();
+        calls.forEach(world::await);
+    }
+}

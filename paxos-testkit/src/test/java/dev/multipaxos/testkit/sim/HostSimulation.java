@@ -1,0 +1,252 @@
+package dev.multipaxos.testkit.sim;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.multipaxos.runtime.host.HostedGroup;
+import dev.multipaxos.runtime.host.catalog.Catalog;
+import dev.multipaxos.wire.GroupEntry;
+import dev.multipaxos.wire.GroupEntry.Placement;
+import dev.multipaxos.wire.HostEntry;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
+
+/** One run of simulated hosts: chaos, healing, and what must be true afterwards. */
+final class HostSimulation {
+
+    private static final int SECONDS = 8;
+    private static final int HEALED_ELECTIONS = 4;
+
+    /** T may have grown eightfold, and whoever fetches a snapshot waits ten seconds for a provider that is silent. */
+    private static final int ONE_OUT_ELECTIONS = 60;
+
+    private final SteppedHosts world;
+
+    HostSimulation(SteppedHosts world) {
+        this.world = world;
+    }
+
+    /** Runs a seed. {@return who has seen it} */
+    static HostWitness run(long seed) {
+        SteppedHosts world = new SteppedHosts(seed);
+        SplittableRandom random = world.random;
+        world.segmentBytes = 32 << 10 << random.nextInt(2);
+        world.retention = world.retention
+                .withSnapshotEveryBytes(8 << 10 << random.nextInt(5))
+                .withKeepBytes(random.nextBoolean() ? 0 : world.segmentBytes);
+        List<HostChaos.Kind> all = List.of(HostChaos.Kind.values());
+        List<HostChaos.Kind> kinds = new ArrayList<>();
+        for (int left = random.nextInt(2, 14); left > 0; left--) {
+            kinds.add(all.get(random.nextInt(all.size())));
+        }
+        world.found(random.nextInt(3, 6));
+        HostChaos chaos = new HostChaos(world, kinds, random.nextInt(1, 7));
+        chaos.createAll();
+        chaos.rage(SECONDS);
+        HostSimulation simulation = new HostSimulation(world);
+        simulation.heal();
+        if (random.nextInt(3) == 0) {
+            simulation.checkMajoritiesChoose(chaos.frail());
+            simulation.heal();
+        }
+        simulation.checkAllChoose(random.nextBoolean());
+        simulation.settle();
+        simulation.checkAllRest();
+        simulation.checkAllServe();
+        simulation.checkJournalsAreShort();
+        return world.witness;
+    }
+
+    /** Ends all faults, starts what is down, and restarts the hosts on which a group has stopped. */
+    void heal() {
+        world.note("all is healed");
+        world.network.heal();
+        for (SteppedHost host : world.all()) {
+            host.heal();
+            if (host.isUp()
+                    && (host.hasLackedRoom() || host.runtime().groups().stream().anyMatch(HostSimulation::isBroken))) {
+                host.kill();
+            }
+            host.start();
+        }
+    }
+
+    private static boolean isBroken(HostedGroup<?, ?, ?> group) {
+        HostedGroup.Open<?, ?, ?> open = group.running();
+        return open == null ? group.failure() != null : ((Ledger) open.machine()).throwsNext;
+    }
+
+    private List<GroupEntry> groups() {
+        return world.catalog().groups().stream()
+                .filter(group -> !group.ending())
+                .toList();
+    }
+
+    /**
+     * Every group chooses a command in time.
+     *
+     * @param asksAtOnce if not, a group is asked only when it has found a leader by itself
+     */
+    void checkAllChoose(boolean asksAtOnce) {
+        checkChoose("every group chooses", group -> true, asksAtOnce, HEALED_ELECTIONS);
+    }
+
+    /** One host stays out, in one way or another. */
+    private void checkMajoritiesChoose(SteppedHost out) {
+        int way = out.isUp() ? world.random.nextInt(6) : 0;
+        world.note(out + " stays out in way " + way);
+        switch (way) {
+            case 0 -> out.kill();
+            case 1 -> out.losePower();
+            case 2 -> world.all().forEach(other -> world.network.cut(other.id, out.id));
+            case 3 -> world.all().forEach(other -> world.network.cut(out.id, other.id));
+            case 4 -> world.network.cut(out.id, out.id % world.all().size() + 1);
+            default -> out.disk.fill(3 * world.segmentBytes);
+        }
+        checkChoose(
+                "every majority chooses",
+                group -> group.founders().size() >= 3 && !group.isMoving(),
+                world.random.nextBoolean(),
+                ONE_OUT_ELECTIONS);
+    }
+
+    private void checkChoose(String what, Predicate<GroupEntry> must, boolean asksAtOnce, int elections) {
+        Set<Integer> waiting = new TreeSet<>();
+        groups().forEach(group -> waiting.add(group.id()));
+        Map<List<Integer>, CompletableFuture<?>> calls = new HashMap<>(); // by group and host
+        world.await(what, world.elections(elections), () -> {
+            Catalog catalog = world.catalog();
+            for (int id : List.copyOf(waiting)) {
+                GroupEntry group = catalog.group(id);
+                if (group == null || group.ending() || !must.test(group)) {
+                    waiting.remove(id);
+                    continue;
+                }
+                int leader = world.leader(group.name());
+                for (Placement one : group.placements()) {
+                    if (world.host(one.host()).isUp() && (asksAtOnce || one.host() == leader)) {
+                        calls.compute(
+                                List.of(id, one.host()),
+                                (key, call) -> call != null && !call.isDone()
+                                        ? call
+                                        : world.propose(one.host(), group.name())
+                                                .thenRun(() -> waiting.remove(id)));
+                    }
+                }
+            }
+            return waiting.isEmpty();
+        });
+    }
+
+    /** Replaces a host that is lost, and waits until all that the catalog wishes for is done. */
+    void settle() {
+        for (SteppedHost host : List.copyOf(world.all())) {
+            if (host.isGone() && host.disk.isDamaged()) {
+                SteppedHost heir = world.join();
+                world.await(
+                        "a host joins",
+                        SteppedHosts.PATIENCE,
+                        () -> heir.runtime().catalog().host(heir.id) != null);
+                world.await(world.retire(heir, host.id));
+            }
+        }
+        world.await(
+                "all moves and removals end",
+                SteppedHosts.PATIENCE,
+                () -> world.catalog().moves() == 0);
+        awaitNoCalls();
+        world.await(
+                "all hosts have joined or left",
+                SteppedHosts.PATIENCE,
+                () -> world.catalog().moves() == 0 && world.up().stream().allMatch(this::isSettled));
+    }
+
+    private boolean isSettled(SteppedHost host) {
+        HostEntry entry = world.catalog().host(host.id);
+        return entry != null
+                && !entry.retired()
+                && List.copyOf(host.runtime().catalog().groups()).equals(groups());
+    }
+
+    private void awaitNoCalls() {
+        world.await(
+                "all calls end and give their room back",
+                SteppedHosts.PATIENCE,
+                () -> world.up().stream()
+                        .allMatch(host -> host.runtime().status().pendingCalls() == 0));
+    }
+
+    /** Without being asked, all members learn everything, all timers fire, and then no group sends anything. */
+    void checkAllRest() {
+        world.await("all members know everything, and rest in silence", SteppedHosts.PATIENCE, () -> {
+            long frames = world.witness.groupFrames();
+            if (!world.allRest() || !groups().stream().allMatch(this::isKnownToAll)) {
+                return false;
+            }
+            world.pass(world.elections(4));
+            return frames == world.witness.groupFrames();
+        });
+    }
+
+    private boolean isKnownToAll(GroupEntry group) {
+        int leader = world.leader(group.name());
+        return leader != 0
+                && group.hosts().stream()
+                        .map(id -> world.host(id).open(group.name()))
+                        .allMatch(open -> open != null
+                                && Placement.hostOf(open.node().replica().leader()) == leader
+                                && open.machine().count
+                                        == world.witness.history(group.id()).size()
+                                && open.machine().timerMillis == 0);
+    }
+
+    void checkAllServe() {
+        List<CompletableFuture<Long>> calls = new ArrayList<>();
+        for (GroupEntry group : groups()) {
+            for (int host : group.hosts()) {
+                calls.add(world.read(host, group.name(), world.timing.callDeadline()));
+                calls.add(world.propose(host, group.name()));
+            }
+        }
+        calls.forEach(world::await);
+        awaitNoCalls();
+    }
+
+    /** A log is kept for half a minute behind a snapshot that was sent. Only an undamaged one of a group is copied. */
+    private static boolean keepsLogInPlace(SteppedHost host) {
+        return host.runtime().catalogNode().transfers().lowestNeeded(0) != Long.MAX_VALUE
+                || (host.disk.isDamaged()
+                        && host.runtime().groups().stream()
+                                .map(HostedGroup::running)
+                                .anyMatch(open ->
+                                        open != null && open.node().transfers().lowestNeeded(0) != Long.MAX_VALUE));
+    }
+
+    /** While one more group writes, every segment that there is now must go. */
+    private void checkJournalsAreShort() {
+        List<SteppedHost> hosts = world.up();
+        SteppedHost first = hosts.get(0);
+        world.await(first.calls().create(first.type(Ledger.Kind.SMALL), "busy", hosts.size()));
+
+        world.await(
+                "no log is kept for a transfer",
+                SteppedHosts.PATIENCE,
+                () -> hosts.stream().noneMatch(HostSimulation::keepsLogInPlace));
+        Map<SteppedHost, List<String>> old = new LinkedHashMap<>();
+        hosts.forEach(host -> old.put(host, host.segments()));
+        for (long written = 0; !old.isEmpty(); written += world.segmentBytes) {
+            assertThat(written)
+                    .as("segments stay: %s %s", old, world)
+                    .isLessThan(4 * world.retention.snapshotEveryBytes() + 12L * world.segmentBytes);
+            world.write(first.id, "busy", 1);
+            old.entrySet().removeIf(one -> one.getKey().segments().stream().noneMatch(one.getValue()::contains));
+        }
+    }
+}

@@ -1,0 +1,169 @@
+package dev.multipaxos.testkit.sim;
+
+import static java.util.Objects.requireNonNull;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.multipaxos.Retention;
+import dev.multipaxos.core.Record;
+import dev.multipaxos.runtime.host.journal.SharedJournal;
+import dev.multipaxos.runtime.snapshot.Throttle;
+import dev.multipaxos.storage.FileStorage;
+import dev.multipaxos.wire.RecordCodec;
+import java.io.IOException;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+
+/** The journal that the groups of a simulated host share: what a sweep lets go of, and what a start finds. */
+class HostSweepTest {
+
+    private final SteppedHosts world = new SteppedHosts(1);
+    private final HostSimulation checks = new HostSimulation(world);
+
+    private SteppedHost foundWithGroups(int count) {
+        world.segmentBytes = 32 << 10;
+        world.retention = world.retention.withSnapshotEveryBytes(16 << 10);
+        world.found(3);
+        world.createMany(count);
+        checks.checkAllServe();
+        return world.host(world.leader("g0") % 3 + 1);
+    }
+
+    /** Another group writes until no segment of now is left. */
+    private void sweepAway(SteppedHost host) {
+        List<String> old = host.segments();
+        world.write(host.id, "g1", 5);
+        assertThat(host.segments()).doesNotContainAnyElementsOf(old);
+    }
+
+    /** The host has nothing but its own disk to start from. */
+    private void restartAlone(SteppedHost host) {
+        host.losePower();
+        world.network.isolate(host.id);
+        host.start();
+        world.pass(world.timing.heartbeat());
+    }
+
+    @Test
+    void each_group_has_its_own_votes_after_the_power_has_failed_everywhere() {
+        foundWithGroups(3);
+        for (String name : List.of("g0", "g1", "g2")) {
+            world.await(world.propose(1, name));
+            world.all().forEach(SteppedHost::losePower);
+            checks.heal();
+            checks.checkAllChoose(false);
+        }
+        checks.checkAllServe();
+    }
+
+    @Test
+    void a_resting_group_holds_no_segment_and_keeps_its_state_and_promise() {
+        SteppedHost host = foundWithGroups(2);
+        world.awaitRest();
+        sweepAway(host);
+        sweepAway(host);
+        restartAlone(host);
+        assertThat(host.ledger("g0").count).isEqualTo(3);
+        assertThat(host.files("snapshot-")).as("only the catalog has a file").hasSize(1);
+    }
+
+    @Test
+    void a_small_snapshot_counts_only_when_it_is_durable() {
+        SteppedHost host = foundWithGroups(1);
+        world.awaitRest();
+        host.stall(SteppedHost.STORAGE, world.elections(2));
+        CompletableFuture<Long> taken =
+                requireNonNull(host.open("g0")).node().calls().snapshot();
+        world.pass(world.elections(1));
+        assertThat(taken).isNotDone();
+        world.await(taken);
+    }
+
+    @Test
+    void a_stopped_group_holds_no_segment_and_keeps_its_log() {
+        SteppedHost host = foundWithGroups(2);
+        world.awaitRest();
+        host.ledger("g0").throwsNext = true;
+        world.await(world.propose(world.leader("g0"), "g0"));
+        world.await("it stops", world.elections(8), () -> host.open("g0") == null);
+        sweepAway(host);
+        restartAlone(host);
+        assertThat(host.ledger("g0").count).isGreaterThanOrEqualTo(3);
+    }
+
+    @Test
+    void a_snapshot_that_cannot_be_restored_does_not_replace_the_log() {
+        SteppedHost host = foundWithGroups(2);
+        world.awaitRest();
+        host.ledger("g0").writesTooLittle = true;
+        world.await(world.propose(host.id, "g0"));
+        sweepAway(host);
+        restartAlone(host);
+        assertThat(host.ledger("g0").count).isGreaterThanOrEqualTo(3);
+    }
+
+    @Test
+    void the_files_of_a_removed_group_go_at_whichever_operation_the_power_fails() {
+        SteppedHost host = foundWithGroups(1);
+        SteppedHost other = world.host(host.id % 3 + 1);
+        for (int operation = 0; operation < 16; operation++) {
+            String files = "snapshot-" + world.create(Ledger.Kind.LARGE, "large") + "-";
+            world.await("it opens", SteppedHosts.PATIENCE, () -> host.open("large") != null);
+            while (host.files(files).isEmpty()) {
+                world.write(host.id, "large", 1);
+            }
+            world.pass(world.elections(1));
+            // Its catalog gets ahead of its disk, so that the next start knows nothing of the group.
+            world.await(other.runtime().catalogNode().calls().transferLeadership(other.id, SteppedHosts.PATIENCE));
+            host.stall(SteppedHost.STORAGE, world.elections(2));
+            host.losePowerIn(operation);
+            world.await(other.calls().remove("large", false));
+            world.pass(world.elections(3));
+            checks.heal();
+            world.await(
+                    "the files go", world.elections(8), () -> host.files(files).isEmpty());
+        }
+    }
+
+    @Test
+    void logs_that_exceed_the_memory_of_a_start_are_read_a_second_time() throws IOException {
+        world.retention = Retention.defaults();
+        world.found(3);
+        world.createMany(3);
+        world.write(1, "g0", 20);
+        world.write(1, "g1", 1);
+        checks.checkAllServe();
+        world.host(1).kill();
+
+        Map<String, Object> whole = replay(Long.MAX_VALUE);
+        assertThat(whole).hasSizeGreaterThan(100);
+        assertThat(replay(100 << 10)).isEqualTo(whole);
+        assertThat(replay(1)).isEqualTo(whole);
+    }
+
+    /** {@return the last record of each group, kind and slot} No mark may come before a slot that it covers. */
+    private Map<String, Object> replay(long memoryBytes) throws IOException {
+        Map<String, Object> last = new TreeMap<>();
+        try (FileStorage files = FileStorage.on(world.host(1).disk.copy(), Runnable::run, world.random::nextLong)
+                .withSegmentBytes(world.segmentBytes)) {
+            SharedJournal journal = new SharedJournal(files, memoryBytes, new Throttle(1 << 20, 0), () -> {});
+            journal.forCatalog().open(1, requireNonNull(files.foundingRecord()));
+            journal.forCatalog().replay((group, kind, from, to, body) -> {});
+            for (int number : journal.numbers()) {
+                long[] marked = {0};
+                journal.part(number).replay((group, kind, from, to, body) -> {
+                    last.put(number + " " + kind + " " + to, body);
+                    if (to != 0) {
+                        assertThat(to).isGreaterThan(marked[0]);
+                    } else if (!RecordCodec.isRuntimes(kind)
+                            && RecordCodec.decode(kind, body) instanceof Record.ChosenUpTo mark) {
+                        marked[0] = mark.slot();
+                    }
+                });
+            }
+        }
+        return last;
+    }
+}

@@ -1,0 +1,434 @@
+package dev.multipaxos.testkit.sim;
+
+import static java.util.Objects.requireNonNull;
+
+import dev.multipaxos.Codec;
+import dev.multipaxos.GroupType;
+import dev.multipaxos.HostListener;
+import dev.multipaxos.Membership;
+import dev.multipaxos.PaxosException;
+import dev.multipaxos.core.Replica;
+import dev.multipaxos.runtime.host.Crew;
+import dev.multipaxos.runtime.host.HostCalls;
+import dev.multipaxos.runtime.host.HostRuntime;
+import dev.multipaxos.runtime.host.HostSettings;
+import dev.multipaxos.runtime.host.HostedGroup;
+import dev.multipaxos.runtime.loop.Joining;
+import dev.multipaxos.storage.FileStorage;
+import dev.multipaxos.wire.FoundingRecord;
+import dev.multipaxos.wire.GroupEntry;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+
+/** A machine with a disk, on which a real host runs life after life. Each step of each of its threads is an event. */
+final class SteppedHost {
+
+    static final String LOOP = "loop";
+    static final String STORAGE = "storage";
+
+    private static final long STEP_NANOS = 300_000;
+    private static final long FORCE_NANOS = 2_000_000;
+
+    private interface Step {
+        void take() throws IOException;
+    }
+
+    final int id;
+    final SimulatedDisk disk;
+    int groupsLeft;
+
+    private final SteppedHosts world;
+    private final @Nullable Joining joining;
+    private final Map<Ledger.Kind, GroupType<?, Long, Long>> types = new TreeMap<>();
+    private final Map<Integer, Ledger.Commit> stores = new TreeMap<>();
+    private @Nullable Life life;
+    private boolean powerWillFail;
+    private boolean lackedRoom; // in this life
+    private boolean isGone;
+
+    SteppedHost(SteppedHosts world, int id, @Nullable Joining joining) {
+        this.world = world;
+        this.id = id;
+        this.joining = joining;
+        this.disk = new SimulatedDisk("disk-" + id);
+        for (Ledger.Kind kind : Ledger.Kind.values()) {
+            types.put(kind, describe(kind));
+        }
+    }
+
+    private GroupType<?, Long, Long> describe(Ledger.Kind kind) {
+        Codec<Long> numbers = Codec.int64();
+        HostWitness witness = world.witness;
+        return switch (kind) {
+            case SMALL, LARGE ->
+                GroupType.of(
+                        kind.name(),
+                        name -> new Ledger(witness, opens(name), kind == Ledger.Kind.LARGE),
+                        Ledger.COMMANDS,
+                        numbers);
+            case HOLDING ->
+                GroupType.of(kind.name(), name -> new Ledger.Holding(witness, opens(name)), Ledger.COMMANDS, numbers);
+            case TIMED ->
+                GroupType.of(kind.name(), name -> new Ledger.Timed(witness, opens(name)), Ledger.COMMANDS, numbers);
+            case STORED -> GroupType.stored(kind.name(), this::openStore, Ledger.COMMANDS, numbers);
+        };
+    }
+
+    private Ledger.Stored openStore(String name, int number) {
+        Ledger.Commit found = stores.getOrDefault(number, Ledger.Commit.NONE);
+        return new Ledger.Stored(world.witness, opens(name), found, commit -> stores.put(number, commit));
+    }
+
+    /** {@return the id of the group for which a state machine is made; 0 if it only tries a snapshot} */
+    private int opens(String name) {
+        for (HostedGroup<?, ?, ?> group : runtime().groups()) {
+            if (group.entry().name().equals(name) && group.running() == null) {
+                world.witness.made(group.entry().id(), name);
+                requireNonNull(life).opening.add(group);
+                return group.entry().id();
+            }
+        }
+        return 0;
+    }
+
+    @SuppressWarnings("unchecked") // Every state machine here is a ledger.
+    GroupType<Ledger, Long, Long> type(Ledger.Kind kind) {
+        return (GroupType<Ledger, Long, Long>) requireNonNull(types.get(kind));
+    }
+
+    boolean isUp() {
+        return life != null;
+    }
+
+    /** {@return whether it will never run again: it was removed, or its storage refuses to open} */
+    boolean isGone() {
+        return isGone;
+    }
+
+    HostRuntime runtime() {
+        return requireNonNull(life, "it is down").runtime;
+    }
+
+    HostCalls calls() {
+        return runtime().calls();
+    }
+
+    /** {@return a group, if it runs here} */
+    HostedGroup.@Nullable Open<Ledger, Long, Long> open(String name) {
+        HostedGroup<Ledger, Long, Long> group = isUp() ? calls().find(typeOf(name), name) : null;
+        return group == null ? null : group.running();
+    }
+
+    Ledger ledger(String name) {
+        return requireNonNull(open(name), "it does not run").machine();
+    }
+
+    Replica replica(String name) {
+        return requireNonNull(open(name), "it does not run").node().replica();
+    }
+
+    GroupType<Ledger, Long, Long> typeOf(String name) {
+        GroupEntry entry = runtime().catalog().group(name);
+        return type(entry == null ? Ledger.Kind.SMALL : Ledger.Kind.valueOf(entry.type()));
+    }
+
+    /** {@return the durable end of its journal} */
+    long position() {
+        return requireNonNull(life).files.durablePosition();
+    }
+
+    /** {@return the names of its files that begin so} */
+    List<String> files(String prefix) {
+        return disk.list().stream().filter(name -> name.startsWith(prefix)).toList();
+    }
+
+    List<String> segments() {
+        return files("journal-").stream().filter(name -> name.endsWith(".log")).toList();
+    }
+
+    /** {@return whether a write of this life has failed for want of room} */
+    boolean hasLackedRoom() {
+        return lackedRoom;
+    }
+
+    @Override
+    public String toString() {
+        return "host " + id;
+    }
+
+    // ---- what happens to it
+
+    void start() {
+        if (isUp() || isGone) {
+            return;
+        }
+        world.note("host " + id + " starts");
+        HostNetwork.End end = world.network.new End(id);
+        FileStorage files =
+                FileStorage.on(disk, Runnable::run, world.random::nextLong).withSegmentBytes(world.segmentBytes);
+        HostListener listener = new HostListener() {
+            @Override
+            public void groupStopped(String group, Throwable cause) {
+                judge("group " + group + " stops on host " + id, cause);
+            }
+
+            @Override
+            public void groupLeft(String group, int store) {
+                stores.remove(store);
+                groupsLeft++;
+            }
+        };
+        HostSettings settings = new HostSettings(
+                id,
+                joining == null ? world.founders() : Membership.of(List.of()),
+                joining,
+                "any:1",
+                files,
+                end,
+                world.timing,
+                world.limits,
+                world.retention,
+                0,
+                List.copyOf(types.values()),
+                20_000,
+                listener,
+                null);
+        guarded(() -> {
+            Life begun = new Life(HostRuntime.open(settings, world), files, end);
+            life = begun;
+            world.witness.opened(
+                    FoundingRecord.CATALOG, begun.runtime.catalogNode().replica());
+            begun.tick();
+        });
+    }
+
+    /** The process dies. What it has written stays, and its connections end. */
+    void kill() {
+        end("is killed");
+        world.network.hangUp(id);
+    }
+
+    /** Any part of what was not forced is lost, and nobody is told. */
+    void losePower() {
+        end("loses power");
+        disk.losePower(world.random);
+    }
+
+    void losePowerIn(int operations) {
+        powerWillFail = true;
+        disk.losePowerIn(operations);
+    }
+
+    void losePowerAfterRename(int operations) {
+        powerWillFail = true;
+        disk.losePowerAfterRename(operations);
+    }
+
+    void scrap() {
+        isGone = true;
+        kill();
+    }
+
+    private void end(String how) {
+        world.note("host " + id + " " + how);
+        if (life != null) {
+            life.end.close();
+        }
+        life = null;
+        powerWillFail = false;
+        lackedRoom = false;
+        disk.release();
+    }
+
+    List<String> threads() {
+        return List.copyOf(requireNonNull(life).workers.keySet());
+    }
+
+    /** One thread does nothing for a while. */
+    void stall(String thread, Duration time) {
+        requireNonNull(requireNonNull(life).workers.get(thread)).stalledUntil = world.nanoTime() + time.toNanos();
+    }
+
+    /** The storage looks through its files for damage. */
+    void scrub() {
+        FileStorage files = requireNonNull(life).files;
+        guarded(() -> {
+            boolean more = true;
+            while (more) {
+                more = files.scrubStep();
+            }
+        });
+    }
+
+    void heal() {
+        disk.heal();
+        powerWillFail = false;
+        if (life != null) {
+            life.workers.values().forEach(worker -> worker.stalledUntil = 0);
+        }
+    }
+
+    void wakeLoop() {
+        if (life != null) {
+            life.loop.wake();
+        }
+    }
+
+    // ---- steps
+
+    private void guarded(Step step) {
+        Throwable thrown = null;
+        try {
+            step.take();
+        } catch (IOException | RuntimeException e) {
+            thrown = e;
+        }
+        if (disk.hasFailed() && powerWillFail) {
+            losePower();
+            return;
+        }
+        lackedRoom |= disk.hasFailed();
+        disk.isEndured();
+        if (thrown != null) {
+            stop(thrown);
+        }
+    }
+
+    private void stop(Throwable cause) {
+        if (cause instanceof PaxosException.StorageRefused refused
+                && refused.reason() == PaxosException.StorageRefused.Reason.REMOVED) {
+            isGone = true;
+            world.witness.check(world.isRetired(id), "host %d is removed, and was not retired", id);
+        } else {
+            judge("host " + id + " stops", cause);
+            isGone = !isUp() && disk.isFound(cause);
+        }
+        kill();
+    }
+
+    /** Nothing may stop but for what was done to it. */
+    private void judge(String what, Throwable failure) {
+        world.note(what + ": " + failure);
+        for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
+            if (cause instanceof Ledger.Thrown ? what.startsWith("group") : disk.isFound(cause) || isForRoom(cause)) {
+                return;
+            }
+        }
+        world.witness.failed(what, failure);
+    }
+
+    private boolean isForRoom(Throwable cause) {
+        return cause instanceof IOException && lackedRoom;
+    }
+
+    /** One run of the process. */
+    private final class Life {
+        private final HostRuntime runtime;
+        private final FileStorage files;
+        private final HostNetwork.End end;
+        private final Map<String, Worker> workers = new LinkedHashMap<>();
+        private final List<HostedGroup<?, ?, ?>> opening = new ArrayList<>();
+        private final Worker loop;
+        private boolean isForcing;
+        private long idleNanos;
+        private long ticks;
+
+        Life(HostRuntime runtime, FileStorage files, HostNetwork.End end) {
+            this.runtime = runtime;
+            this.files = files;
+            this.end = end;
+            loop = new Worker(
+                    STEP_NANOS, () -> runtime.hasMail() || runtime.nextTickNanos() <= world.nanoTime(), this::turn);
+            workers.put(LOOP, loop);
+            workers.put(
+                    STORAGE,
+                    new Worker(
+                            FORCE_NANOS,
+                            () -> isForcing || runtime.storage().hasWork() || idleNanos <= world.nanoTime(),
+                            this::store));
+            for (Crew crew : runtime.crews()) {
+                workers.put(crew.name(), new Worker(STEP_NANOS, crew::hasWork, () -> work(crew)));
+            }
+        }
+
+        private void tick() {
+            if (equals(life)) {
+                if (ticks++ % world.timing.heartbeatTicks() == 0) {
+                    end.dial();
+                }
+                workers.values().forEach(Worker::wake);
+                world.later(world.timing.tick().toNanos(), this::tick);
+            }
+        }
+
+        private void turn() {
+            Throwable failure = runtime.turn();
+            if (failure != null) {
+                stop(failure);
+            }
+            opening.removeIf(group -> {
+                HostedGroup.Open<?, ?, ?> open = group.running();
+                if (open != null) {
+                    world.witness.opened(group.entry().id(), open.node().replica());
+                }
+                return open != null;
+            });
+        }
+
+        private void store() throws IOException {
+            if (isForcing) {
+                isForcing = false;
+                runtime.storage().sync();
+            } else if (runtime.storage().hasWork()) {
+                isForcing = true;
+                runtime.storage().write();
+            } else {
+                runtime.storage().idle();
+            }
+            idleNanos = world.nanoTime() + world.timing.heartbeat().toNanos();
+        }
+
+        private void work(Crew crew) {
+            for (int left = 1 << world.random.nextInt(7); left > 0 && crew.hasWork() && !disk.hasFailed(); left--) {
+                crew.work();
+            }
+        }
+
+        /** Stands for a thread: it takes its next step a random time after there is one. */
+        private final class Worker {
+            private final long delayNanosMax;
+            private final BooleanSupplier hasWork;
+            private final Step step;
+            private boolean isDue;
+            private long stalledUntil;
+
+            Worker(long delayNanosMax, BooleanSupplier hasWork, Step step) {
+                this.delayNanosMax = delayNanosMax;
+                this.hasWork = hasWork;
+                this.step = step;
+            }
+
+            void wake() {
+                if (!isDue && stalledUntil <= world.nanoTime() && hasWork.getAsBoolean()) {
+                    isDue = true;
+                    world.later(1 + world.random.nextLong(delayNanosMax), this::run);
+                }
+            }
+
+            private void run() {
+                isDue = false;
+                if (Life.this.equals(life) && stalledUntil <= world.nanoTime()) {
+                    guarded(step);
+                    workers.values().forEach(Worker::wake);
+                }
+            }
+        }
+    }
+}
