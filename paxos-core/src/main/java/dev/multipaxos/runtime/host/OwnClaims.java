@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
@@ -59,7 +60,8 @@ final class OwnClaims {
     /** The other host says what it has of this life's claims. */
     void onHeard(Beat.Heard heard) {
         while (!withdrawals.isEmpty() && withdrawals.first() <= heard.claims()) {
-            numbers.remove(byNumber.remove(withdrawals.pollFirst()).group());
+            Claim withdrawal = Objects.requireNonNull(byNumber.remove(withdrawals.pollFirst()));
+            numbers.remove(withdrawal.group());
         }
         if (heard.lacksClaims()) {
             sentUpTo = Math.min(sentUpTo, heard.claims());

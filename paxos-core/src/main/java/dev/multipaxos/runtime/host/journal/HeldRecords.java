@@ -9,7 +9,7 @@ import java.util.ArrayList;
 /** The votes and choices of one group, and the damage between them, from the start of the host until the group opens. */
 final class HeldRecords {
 
-    private static final int OVERHEAD_BYTES = 80;
+    private static final long OVERHEAD_BYTES = 80;
 
     private interface Held {
         void tell(int group, RecordVisitor visitor) throws IOException;
