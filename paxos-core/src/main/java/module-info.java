@@ -29,6 +29,8 @@ module dev.multipaxos {
             dev.multipaxos.testkit;
     exports dev.multipaxos.runtime.host.journal to
             dev.multipaxos.testkit;
+    exports dev.multipaxos.runtime.peer to
+            dev.multipaxos.testkit;
     exports dev.multipaxos.runtime.snapshot to
             dev.multipaxos.testkit;
     exports dev.multipaxos.runtime.loop to
