@@ -5,6 +5,7 @@ import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.spi.SnapshotStore;
 import dev.multipaxos.spi.StorageException;
 import dev.multipaxos.wire.Edge;
+import dev.multipaxos.wire.FoundingRecord;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -113,7 +114,8 @@ final class SnapshotReceiver {
             return;
         }
         offers.put(from, new Offered(id, nowNanos));
-        boolean isCheap = store instanceof HostedSnapshots && id.bytes() <= HostedSnapshots.SMALL_BYTES_MAX;
+        boolean isOfHost = store instanceof HostedSnapshots || group == FoundingRecord.CATALOG;
+        boolean isCheap = isOfHost && id.bytes() <= HostedSnapshots.SMALL_BYTES_MAX;
         if (incoming == null && nowNanos >= notBeforeNanos && (isCheap || nowNanos - executedNanos >= STALLED_NANOS)) {
             beginBest(nowNanos);
         }

@@ -193,6 +193,21 @@ class HostCatalogTest {
     }
 
     @Test
+    void a_host_that_was_away_fetches_a_small_snapshot_of_the_catalog_at_once() {
+        foundWithAGroup(3);
+        world.host(3).kill();
+        world.create(Ledger.Kind.SMALL, "b");
+        world.write(1, "b", 4);
+        world.up().forEach(SteppedHost::kill);
+        world.host(1).start();
+        world.host(2).start();
+        world.pass(world.elections(4));
+        world.host(3).start();
+        world.await(
+                "the new group opens", world.elections(3), () -> world.host(3).open("b") != null);
+    }
+
+    @Test
     void a_dead_founder_is_replaced_though_all_others_have_restarted_since() {
         foundWithAGroup(3);
         world.all().forEach(SteppedHost::kill);

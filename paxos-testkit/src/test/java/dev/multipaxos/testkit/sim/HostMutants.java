@@ -109,7 +109,14 @@ final class HostMutants {
                                 "a call is refused by a catalog that has not read of its group",
                                 "waited && isPlacedHere(type, name)",
                                 "waited")
-                        .foundBy(CATALOG + "a_call_that_waits_for_a_removed_group_reaches_its_successor"));
+                        .foundBy(CATALOG + "a_call_that_waits_for_a_removed_group_reaches_its_successor"),
+                Mutant.runtime(
+                                "snapshot/SnapshotReceiver",
+                                "CATALOG_FETCHED_LATE",
+                                "a host waits a second before it fetches a small catalog",
+                                "group == FoundingRecord.CATALOG",
+                                "false")
+                        .foundBy(CATALOG + "a_host_that_was_away_fetches_a_small_snapshot_of_the_catalog_at_once"));
     }
 
     static List<Mutant> rest() {
