@@ -208,6 +208,16 @@ class HostCatalogTest {
     }
 
     @Test
+    void a_dead_host_that_was_to_get_a_group_anew_does_not_hold_up_its_removal() {
+        foundWithAGroup(3);
+        world.host(3).kill();
+        CompletableFuture<Integer> renewed = world.host(1).calls().move("a", 3, 3);
+        world.await("it moves", SteppedHosts.PATIENCE, () -> world.catalog().moves() == 1);
+        world.await(world.host(1).calls().remove("a", false));
+        world.await(renewed);
+    }
+
+    @Test
     void a_dead_founder_is_replaced_though_all_others_have_restarted_since() {
         foundWithAGroup(3);
         world.all().forEach(SteppedHost::kill);

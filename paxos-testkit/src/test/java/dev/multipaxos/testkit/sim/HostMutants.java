@@ -32,8 +32,8 @@ final class HostMutants {
                                 "host/catalog/CatalogMachine",
                                 "REMOVED_STILL_SERVES",
                                 "a name is free while a quorum of its group is left",
-                                "left.size() < group",
-                                "left.size() <= group")
+                                "hosts < group",
+                                "hosts <= group")
                         .foundBy(CATALOG
                                 + "a_name_is_not_free_while_a_quorum_of_its_group_has_not_heard_of_the_removal"),
                 Mutant.runtime(
@@ -116,7 +116,14 @@ final class HostMutants {
                                 "a host waits a second before it fetches a small catalog",
                                 "group == FoundingRecord.CATALOG",
                                 "false")
-                        .foundBy(CATALOG + "a_host_that_was_away_fetches_a_small_snapshot_of_the_catalog_at_once"));
+                        .foundBy(CATALOG + "a_host_that_was_away_fetches_a_small_snapshot_of_the_catalog_at_once"),
+                Mutant.runtime(
+                                "host/catalog/CatalogMachine",
+                                "REMOVAL_COUNTS_A_HOST_TWICE",
+                                "one dead host with two placements holds up a removal",
+                                ".distinct().count()",
+                                ".count()")
+                        .foundBy(CATALOG + "a_dead_host_that_was_to_get_a_group_anew_does_not_hold_up_its_removal"));
     }
 
     static List<Mutant> rest() {
@@ -311,6 +318,13 @@ final class HostMutants {
                                 "return holds ? top : 0;",
                                 "return 0;")
                         .foundBy(SWEEP + "a_stopped_group_holds_no_segment_and_keeps_its_log"),
+                Mutant.runtime(
+                                "host/journal/GroupSnapshots",
+                                "REPEATED_SNAPSHOT_LOST",
+                                "a second file of the same slot goes before it counts",
+                                "prove(reader);",
+                                "prove(reader); reader.close();")
+                        .foundBy(SWEEP + "a_large_snapshot_can_be_taken_again_at_the_same_slot_as_a_repair_does"),
                 Mutant.runtime(
                                 "host/journal/LogCopy",
                                 "COPY_LACKS_A_SLOT",

@@ -4,9 +4,11 @@ import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.multipaxos.Retention;
+import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.core.Record;
 import dev.multipaxos.runtime.host.journal.SharedJournal;
 import dev.multipaxos.runtime.snapshot.Throttle;
+import dev.multipaxos.spi.SnapshotStore;
 import dev.multipaxos.storage.FileStorage;
 import dev.multipaxos.wire.RecordCodec;
 import java.io.IOException;
@@ -79,6 +81,23 @@ class HostSweepTest {
         world.pass(world.elections(1));
         assertThat(taken).isNotDone();
         world.await(taken);
+    }
+
+    @Test
+    void a_large_snapshot_can_be_taken_again_at_the_same_slot_as_a_repair_does() throws IOException {
+        try (FileStorage files = FileStorage.on(new SimulatedDisk("disk"), Runnable::run, world.random::nextLong)
+                .withSegmentBytes(world.segmentBytes)) {
+            SharedJournal journal = new SharedJournal(files, 1 << 20, new Throttle(1 << 20, 0), () -> {});
+            journal.forCatalog().open(1, Bytes.utf8("hosts"));
+            journal.forCatalog().replay((group, kind, from, to, body) -> {});
+            SnapshotStore snapshots = journal.part(1).snapshots();
+            for (int bytes : List.of(70_000, 70_001)) {
+                try (SnapshotStore.Writer writer = snapshots.create(1, 9)) {
+                    writer.write(new byte[bytes], 0, bytes);
+                    assertThat(writer.commit()).isEqualTo(snapshots.latest(1));
+                }
+            }
+        }
     }
 
     @Test

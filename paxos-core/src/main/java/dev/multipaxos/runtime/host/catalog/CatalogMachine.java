@@ -163,7 +163,9 @@ public final class CatalogMachine implements StateMachine<CatalogCommand, Answer
             List<Placement> left = group.placements().stream()
                     .filter(one -> one.host() != report.host())
                     .toList();
-            if (left.size() < group.quorums().phase2()) {
+            // A host that gets the group anew has two placements, which are never members together.
+            long hosts = left.stream().map(Placement::host).distinct().count();
+            if (hosts < group.quorums().phase2()) {
                 catalog.remove(group.id());
             } else {
                 catalog.put(group.with(left));

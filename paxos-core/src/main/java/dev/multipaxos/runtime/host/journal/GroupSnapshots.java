@@ -231,8 +231,9 @@ public final class GroupSnapshots implements HostedSnapshots {
             Id id = file().commit();
             try (Reader reader = files().open(id)) {
                 prove(reader);
+                // Once its reader is closed, a trial goes that is no newer than the snapshot that counts.
+                files().settle(id);
             }
-            files().settle(id);
             if (!filed(id)) {
                 delete();
             }
