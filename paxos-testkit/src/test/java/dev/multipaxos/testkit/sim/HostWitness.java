@@ -195,7 +195,7 @@ final class HostWitness implements PeerFrames {
             bind(envelope, prepare.ballot());
         } else if (message instanceof Message.Promise promise) {
             bind(envelope, promise.ballot());
-        } else if (message instanceof Message.Accepted vote) {
+        } else if (message instanceof Message.Accepted vote && !vote.slots().isEmpty()) {
             Word word = bind(envelope, vote.ballot());
             vote.slots().forEachWithin(1, Long.MAX_VALUE, slot -> word.votes.merge(slot, vote.ballot(), Ballot::max));
         }
