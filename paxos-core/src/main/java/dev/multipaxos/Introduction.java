@@ -42,7 +42,7 @@ record Introduction(
                         .address();
     }
 
-    /** {@return all that is wrong with it and its ports, in a list that may grow} */
+    /** {@return what is wrong with its members and its ports, in a list that may grow} */
     List<String> problems(@Nullable DurableStorage storage, @Nullable Transport transport) {
         List<String> problems = new ArrayList<>();
         if (joining != null) {
@@ -62,11 +62,13 @@ record Introduction(
         if (transport == null) {
             problems.add("transport(…) is missing: give the " + kind + " a NettyTransport");
         }
-        String address = bind == null ? "" : Membership.addressProblem(bind);
-        if (!address.isEmpty()) {
-            problems.add("bind: " + address);
-        }
         return problems;
+    }
+
+    /** {@return what is wrong with the address to listen on} */
+    List<String> bindProblems() {
+        String problem = bind == null ? "" : Membership.addressProblem(bind);
+        return problem.isEmpty() ? List.of() : List.of("bind: " + problem);
     }
 
     private List<String> joinProblems(Joining wanted) {

@@ -385,6 +385,7 @@ public final class PaxosHost implements AutoCloseable {
         public PaxosHost start() {
             Introduction self = new Introduction("host", id, membership, joining, bind);
             List<String> problems = self.problems(storage, transport);
+            problems.addAll(self.bindProblems());
             addProblems(problems);
             if (!problems.isEmpty() || storage == null || transport == null) {
                 throw new PaxosException.InvalidConfiguration(problems);

@@ -597,6 +597,7 @@ public final class PaxosNode<C, R> implements AutoCloseable {
             if (version < 0) {
                 problems.add("version " + version + " must not be negative");
             }
+            problems.addAll(self.bindProblems());
 
             problems.addAll(timing.problems());
             problems.addAll(limits.problems());

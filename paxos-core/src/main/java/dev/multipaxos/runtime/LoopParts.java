@@ -24,6 +24,7 @@ import dev.multipaxos.runtime.peer.Raising;
 import dev.multipaxos.runtime.snapshot.Snapshots;
 import dev.multipaxos.runtime.snapshot.TransferJob;
 import java.util.Set;
+import java.util.function.IntToLongFunction;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -39,6 +40,7 @@ record LoopParts(
         Handshake handshake,
         AddressBook addresses,
         Supplier<Set<Integer>> connected,
+        IntToLongFunction announcedStorage,
         FoundingWait founding,
         Batcher batcher,
         Forwarder forwarder,

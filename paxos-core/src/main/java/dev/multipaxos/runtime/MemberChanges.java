@@ -333,11 +333,11 @@ final class MemberChanges implements MemberDesk {
                 : waiting(wish, awaited.node(), awaited.slots(), reason(awaited.node(), awaited.slots()));
     }
 
-    /** A founder that is away may not have spoken in this life. It would be let in only with its pinned storage. */
+    /** A pin is no source: it may be that of a twin, which was never confirmed. */
     private long storage(Register register, int node) {
         long named = register.members().storage(node);
         long known = named == 0 ? replica.storage(node) : named;
-        return known == 0 ? parts.handshake().pinnedStorage(node) : known;
+        return known == 0 ? parts.announcedStorage().applyAsLong(node) : known;
     }
 
     /** {@return why a change waits for a node: one that was refused here does not know more than that} */

@@ -274,6 +274,7 @@ final class NodeAssembly {
                 handshake,
                 addresses,
                 gate::connected,
+                wiring::announcedStorage,
                 founding(recovered),
                 batcher,
                 new Forwarder(

@@ -99,6 +99,16 @@ public interface Wiring {
         return execution;
     }
 
+    /**
+     * Tells the storage of a founder which the leader has not heard since it started.
+     *
+     * @param node the founder
+     * @return the storage that it has written into the log, which it could do only once it was confirmed; else 0
+     */
+    default long announcedStorage(int node) {
+        return 0;
+    }
+
     /** {@return what the node shares with the other groups of its host; null if it is alone in its process} */
     default @Nullable Hosting hosting() {
         return null;

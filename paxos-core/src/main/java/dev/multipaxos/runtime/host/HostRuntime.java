@@ -149,6 +149,12 @@ public final class HostRuntime {
             public TimeSource time() {
                 return time;
             }
+
+            @Override
+            public long announcedStorage(int host) {
+                HostEntry announced = catalog.host(host);
+                return announced == null ? 0 : announced.storageId();
+            }
         });
         Limits limits = told.limits();
         Crews crews = new Crews(settings.types().stream().anyMatch(GroupType::isStored));

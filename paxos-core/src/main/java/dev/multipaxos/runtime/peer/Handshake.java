@@ -98,12 +98,6 @@ public final class Handshake {
         noteLagging();
     }
 
-    /** {@return the storage to which a founder is pinned on this disk; 0 if it is no founder, or not pinned} */
-    public long pinnedStorage(int node) {
-        KnownStorage storage = storages.get(node);
-        return storage != null && storage.isDurable() && identity.isFounder(node) ? storage.storageId() : 0;
-    }
-
     /** {@return whether a peer's storage is known but not on the disk yet} */
     public boolean awaitsDisk(int node) {
         KnownStorage storage = storages.get(node);

@@ -100,7 +100,7 @@ final class HostMutants {
                                 "MemberChanges",
                                 "JOIN_WAITS_FOR_THE_DEAD",
                                 "nobody is added until the leader has heard every founder",
-                                "parts.handshake().pinnedStorage(node)",
+                                "parts.announcedStorage().applyAsLong(node)",
                                 "0")
                         .foundBy(CATALOG + "a_dead_founder_is_replaced_though_all_others_have_restarted_since"),
                 Mutant.runtime(
