@@ -6,8 +6,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A kind of group that a {@link PaxosHost} can run: its state machine, commands and answers. The name stands in the catalog, so it must
- * stay the same in later versions of the application. Immutable.
+ * A kind of group that a {@link PaxosHost} can run: its state machine, commands and answers. The name stands in the
+ * catalog, so it must stay the same in later versions of the application. Immutable.
  *
  * @param <S> the state machine
  * @param <C> commands
@@ -19,7 +19,8 @@ public final class GroupType<S extends StateMachine<C, R>, C, R> {
     public static final int NAME_BYTES_MAX = 255;
 
     /**
-     * Makes state machines. Called on any thread of the host, by several at a time. What it throws stops that group on this host.
+     * Makes state machines. Called on any thread of the host, by several at a time. What it throws stops that group on
+     * this host.
      *
      * @param <S> the state machine
      */
@@ -30,8 +31,8 @@ public final class GroupType<S extends StateMachine<C, R>, C, R> {
          * Makes a new state machine.
          *
          * @param group the name of its group
-         * @param store names its store on this host: the same at every start, and another one for a group that was created again or
-         *     has come back. {@link HostListener#groupLeft} says when it can be deleted
+         * @param store names its store on this host: the same at every start, and another one for a group that was
+         *     created again or has come back. {@link HostListener#groupLeft} says when it can be deleted
          * @return the state machine
          */
         S make(String group, int store);
@@ -60,8 +61,8 @@ public final class GroupType<S extends StateMachine<C, R>, C, R> {
      * Describes groups whose state is in memory.
      *
      * @param name the name of the type
-     * @param factory makes a new, empty state machine for the group of a name, as {@link Factory} does. It is also called to try out
-     *     whether a snapshot can be restored, so it must have no other effect
+     * @param factory makes a new, empty state machine for the group of a name, as {@link Factory} does. It is also
+     *     called to try out whether a snapshot can be restored, so it must have no other effect
      * @param commands how commands become bytes
      * @param answers how answers become bytes
      * @param <S> the state machine

@@ -1,8 +1,8 @@
 package dev.multipaxos;
 
 /**
- * Hears what happens on a {@link PaxosHost}. Called in order on a thread of its own, where it may wait; what it throws is logged. If
- * 100,000 events wait for it, it misses the next ones.
+ * Hears what happens on a {@link PaxosHost}. Called in order on a thread of its own, where it may wait; what it throws
+ * is logged. If 100,000 events wait for it, it misses the next ones.
  */
 public interface HostListener {
 
@@ -22,8 +22,8 @@ public interface HostListener {
     default void groupLeaderless(String group) {}
 
     /**
-     * A group was removed or has moved away, and this host has deleted it. A call of its state machine that was under way may still
-     * be. After a crash this may come twice, or not at all.
+     * A group was removed or has moved away, and this host has deleted it. A call of its state machine that was under
+     * way may still be. After a crash this may come twice, or not at all.
      *
      * @param group its name
      * @param store as its {@link GroupType.Factory} was told

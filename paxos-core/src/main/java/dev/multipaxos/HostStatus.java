@@ -11,7 +11,8 @@ import org.jspecify.annotations.Nullable;
  * @param host its id
  * @param hosts all hosts, ascending
  * @param inTouch the others that it hears and that hear it, ascending
- * @param catalogLeader the host that leads the catalog; 0 if none is known, and then no group is created, moved or removed
+ * @param catalogLeader the host that leads the catalog; 0 if none is known, and then no group is created, moved or
+ *     removed
  * @param groups how many groups are on this host
  * @param leading how many of them it leads
  * @param resting how many rest

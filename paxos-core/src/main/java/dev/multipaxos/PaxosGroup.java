@@ -12,12 +12,13 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Takes the calls for one group of a {@link PaxosHost}. It stands for a name, and may be kept while the group moves, goes, or is
- * created again.
+ * Takes the calls for one group of a {@link PaxosHost}. It stands for a name, and may be kept while the group moves,
+ * goes, or is created again.
  *
- * <p>Calls, threads and failures are those of a {@link PaxosNode}, with three differences. A call waits while the group is opening
- * here. It fails with {@link PaxosException.NotHere} if the group is elsewhere or nowhere. And the state machine runs on any of the
- * host's threads {@code paxos-ID-apply-N}, on one at a time; on none of them may a call be waited for.
+ * <p>Calls, threads and failures are those of a {@link PaxosNode}, with three differences. A call waits while the group
+ * is opening here. It fails with {@link PaxosException.NotHere} if the group is elsewhere or nowhere. And the state
+ * machine runs on any of the host's threads {@code paxos-ID-apply-N}, on one at a time; on none of them may a call be
+ * waited for.
  *
  * @param <S> the state machine
  * @param <C> commands
@@ -65,7 +66,8 @@ public final class PaxosGroup<S extends StateMachine<C, R>, C, R> {
     }
 
     /**
-     * Puts a command into the group's log, with the deadline of {@link Timing#callDeadline}, and notes that its effects were seen.
+     * Puts a command into the group's log, with the deadline of {@link Timing#callDeadline}, and notes that its effects
+     * were seen.
      *
      * @param command the command
      * @param seen is raised to the command's slot; each group needs a bookmark of its own
@@ -79,7 +81,8 @@ public final class PaxosGroup<S extends StateMachine<C, R>, C, R> {
     /**
      * Reads, with the deadline of {@link Timing#callDeadline}.
      *
-     * @param consistency how fresh it must be; {@link Consistency#LEASE} costs what {@link Consistency#LINEARIZABLE} does
+     * @param consistency how fresh it must be; {@link Consistency#LEASE} costs what {@link Consistency#LINEARIZABLE}
+     *     does
      * @param query reads the state machine, as that of a {@link StateReader}
      * @param <T> what it finds
      * @return as {@link StateReader#read(Consistency, Function, Duration)}
@@ -105,7 +108,8 @@ public final class PaxosGroup<S extends StateMachine<C, R>, C, R> {
     }
 
     /**
-     * Tells somebody what a function finds, as {@link StateReader#watch} does, until the group stops or leaves this host.
+     * Tells somebody what a function finds, as {@link StateReader#watch} does, until the group stops or leaves this
+     * host.
      *
      * @param query reads the state machine
      * @param listener is told
@@ -141,14 +145,14 @@ public final class PaxosGroup<S extends StateMachine<C, R>, C, R> {
     }
 
     /**
-     * Moves the group from one host to another, under load. May be called on any host. Calls that are open on the old host when the
-     * group leaves it fail with {@link PaxosException.NodeStopped}.
+     * Moves the group from one host to another, under load. May be called on any host. Calls that are open on the old
+     * host when the group leaves it fail with {@link PaxosException.NodeStopped}.
      *
      * @param from one of its hosts, dead or alive
-     * @param to a host that it is not on. Or the same one: that deletes at once what it has of the group, and gets it anew from the
-     *     others, which must be a majority that works
-     * @return ends when the old host is not needed any more; or {@link PaxosException.NotExecuted} with the reason; or {@link
-     *     PaxosException.OutcomeUnknown} if it takes more than an hour, and goes on
+     * @param to a host that it is not on. Or the same one: that deletes at once what it has of the group, and gets it
+     *     anew from the others, which must be a majority that works
+     * @return ends when the old host is not needed any more; or {@link PaxosException.NotExecuted} with the reason; or
+     *     {@link PaxosException.OutcomeUnknown} if it takes more than an hour, and goes on
      */
     public CompletableFuture<Void> move(int from, int to) {
         return host.move(name, from, to).thenAccept(id -> {});

@@ -19,16 +19,16 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs thousands of groups in one process, each with a log, a leader and a state machine of its own. They share one port, one journal
- * and a few threads, and a group with nothing to do sends and writes nothing. All hosts together keep a catalog of the groups; no
- * command of a group passes it. {@code docs/guide/groups.md} has the rest.
+ * Runs thousands of groups in one process, each with a log, a leader and a state machine of its own. They share one
+ * port, one journal and a few threads, and a group with nothing to do sends and writes nothing. All hosts together keep
+ * a catalog of the groups; no command of a group passes it. {@code docs/guide/groups.md} has the rest.
  *
- * <p><b>Threads.</b> All methods may be called from any thread, and none but {@link #close} waits. Their futures are completed on
- * threads where a callback may wait.
+ * <p><b>Threads.</b> All methods may be called from any thread, and none but {@link #close} waits. Their futures are
+ * completed on threads where a callback may wait.
  *
- * <p><b>Failures.</b> A change of the catalog needs a majority of all hosts, and may be repeated whatever came of it. It fails with
- * {@link PaxosException.NotExecuted} if it cannot be, or as a command does. A state machine that throws stops its group on this host;
- * a storage that fails stops the host.
+ * <p><b>Failures.</b> A change of the catalog needs a majority of all hosts, and may be repeated whatever came of it.
+ * It fails with {@link PaxosException.NotExecuted} if it cannot be, or as a command does. A state machine that throws
+ * stops its group on this host; a storage that fails stops the host.
  */
 public final class PaxosHost implements AutoCloseable {
 
@@ -48,8 +48,8 @@ public final class PaxosHost implements AutoCloseable {
     }
 
     /**
-     * Creates a group on the three hosts that have the fewest, or on all if there are fewer than three. If there is one of this name
-     * and type already, nothing changes.
+     * Creates a group on the three hosts that have the fewest, or on all if there are fewer than three. If there is one
+     * of this name and type already, nothing changes.
      *
      * @param type one of this host's types
      * @param name its name, unique among the groups of all types; letter case counts
@@ -95,8 +95,8 @@ public final class PaxosHost implements AutoCloseable {
      * @param <C> commands
      * @param <R> their answers
      * @return what takes its calls
-     * @throws IllegalArgumentException if the host was not started with this very type; or if the name is empty, longer than {@link
-     *     GroupType#NAME_BYTES_MAX}, or has control characters or spaces at its ends
+     * @throws IllegalArgumentException if the host was not started with this very type; or if the name is empty, longer
+     *     than {@link GroupType#NAME_BYTES_MAX}, or has control characters or spaces at its ends
      */
     public <S extends StateMachine<C, R>, C, R> PaxosGroup<S, C, R> group(GroupType<S, C, R> type, String name) {
         check(type);
@@ -114,15 +114,16 @@ public final class PaxosHost implements AutoCloseable {
      * Ends a group for good, and deletes its state. If there is none of this name, nothing happens.
      *
      * @param name its name
-     * @return ends when it can choose nothing any more, and the name is free; or {@link PaxosException.OutcomeUnknown} if most of its
-     *     hosts are away, and then it ends when they are back
+     * @return ends when it can choose nothing any more, and the name is free; or {@link PaxosException.OutcomeUnknown}
+     *     if most of its hosts are away, and then it ends when they are back
      */
     public CompletableFuture<Void> remove(String name) {
         return runtime.calls().remove(GroupType.checkName("group", name), false).thenAccept(id -> {});
     }
 
     /**
-     * Removes a group most of whose hosts are lost for good. If they are only cut off, they go on serving it until they hear of this.
+     * Removes a group most of whose hosts are lost for good. If they are only cut off, they go on serving it until they
+     * hear of this.
      *
      * @param name its name
      * @return ends when the name is free
@@ -132,8 +133,8 @@ public final class PaxosHost implements AutoCloseable {
     }
 
     /**
-     * Moves all groups off a host, dead or alive, and then removes it for good. Where the other hosts are too few, start a new one
-     * first, by {@link Builder#join}. It goes on by itself, whoever crashes meanwhile.
+     * Moves all groups off a host, dead or alive, and then removes it for good. Where the other hosts are too few,
+     * start a new one first, by {@link Builder#join}. It goes on by itself, whoever crashes meanwhile.
      *
      * @param host its id, which never returns
      * @return how many groups this call has moved, when the directory of the host can be deleted; or {@link
@@ -174,8 +175,8 @@ public final class PaxosHost implements AutoCloseable {
     }
 
     /**
-     * Has something told from now on how much all groups of a type do on this host, as {@link PaxosNode#addMeter} does. It is called
-     * by several threads at a time, and is not told of forces, which belong to no type.
+     * Has something told from now on how much all groups of a type do on this host, as {@link PaxosNode#addMeter} does.
+     * It is called by several threads at a time, and is not told of forces, which belong to no type.
      *
      * @param type one of this host's types
      * @param meter counts, and never waits
@@ -202,15 +203,18 @@ public final class PaxosHost implements AutoCloseable {
     }
 
     /**
-     * Stops the host as {@link PaxosNode#close} stops a node. The other hosts notice that its connections end, and elect leaders for its
-     * groups at once.
+     * Stops the host as {@link PaxosNode#close} stops a node. The other hosts notice that its connections end, and
+     * elect leaders for its groups at once.
      */
     @Override
     public void close() {
         runtime.close();
     }
 
-    /** Describes a host; {@link #member} or {@link #join}, {@link #storage}, {@link #transport} and {@link #types} must be given. */
+    /**
+     * Describes a host; {@link #member} or {@link #join}, {@link #storage}, {@link #transport} and {@link #types} must
+     * be given.
+     */
     public static final class Builder {
 
         private final List<GroupType<?, ?, ?>> types = new ArrayList<>();
@@ -244,8 +248,8 @@ public final class PaxosHost implements AutoCloseable {
         }
 
         /**
-         * Says that this host comes to others that run, in place of {@link #member}. It becomes one of them by itself, and gets groups
-         * that are created or moved from then on. There may be 64 hosts.
+         * Says that this host comes to others that run, in place of {@link #member}. It becomes one of them by itself,
+         * and gets groups that are created or moved from then on. There may be 64 hosts.
          *
          * @param self this host: an id that none ever had, or 0 for the next one, and where others reach it
          * @param seeds addresses of some hosts, {@code host:port}, at least one
@@ -264,7 +268,8 @@ public final class PaxosHost implements AutoCloseable {
         }
 
         /**
-         * Adds types of groups that this host can run. It gets no others, and does not start without that of a group that it has.
+         * Adds types of groups that this host can run. It gets no others, and does not start without that of a group
+         * that it has.
          *
          * @param more the types, each with a name of its own
          * @return this
@@ -319,8 +324,9 @@ public final class PaxosHost implements AutoCloseable {
         }
 
         /**
-         * Changes the bounds; {@link Limits#defaults} unless called. Calls and memory are counted for all groups together, and one
-         * group gets a quarter of the room for calls. {@code alpha} and {@code ring} concern the catalog only.
+         * Changes the bounds; {@link Limits#defaults} unless called. Calls and memory are counted for all groups
+         * together, and one group gets a quarter of the room for calls. {@code alpha} and {@code ring} concern the
+         * catalog only.
          *
          * @param limits the bounds
          * @return this
@@ -331,8 +337,8 @@ public final class PaxosHost implements AutoCloseable {
         }
 
         /**
-         * Changes how long the journal gets; {@link Retention#defaults} unless called. All of it is counted for all groups together.
-         * {@code unprovedBytes} has no effect, since a host tries snapshots out at once.
+         * Changes how long the journal gets; {@link Retention#defaults} unless called. All of it is counted for all
+         * groups together. {@code unprovedBytes} has no effect, since a host tries snapshots out at once.
          *
          * @param retention what is kept
          * @return this
@@ -379,8 +385,10 @@ public final class PaxosHost implements AutoCloseable {
          * Reads the storage, binds, and runs the host. It opens its groups in the background, and takes calls at once.
          *
          * @return the running host, which keeps its process alive until it is closed
-         * @throws PaxosException.InvalidConfiguration if anything that was given makes no sense, naming all of it; nothing was touched
-         * @throws PaxosException.StartFailed if the storage or the address cannot be had, or the type of a group is missing
+         * @throws PaxosException.InvalidConfiguration if anything that was given makes no sense, naming all of it;
+         *     nothing was touched
+         * @throws PaxosException.StartFailed if the storage or the address cannot be had, or the type of a group is
+         *     missing
          */
         public PaxosHost start() {
             Introduction self = new Introduction("host", id, membership, joining, bind);

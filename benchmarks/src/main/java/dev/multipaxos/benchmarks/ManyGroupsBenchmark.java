@@ -16,7 +16,10 @@ import org.openjdk.jmh.annotations.Setup;
 import org.openjdk.jmh.annotations.State;
 import org.openjdk.jmh.annotations.Warmup;
 
-/** What a slot costs when one thread drives many groups of three members, each busy: the next slot is always in another group. */
+/**
+ * What a slot costs when one thread drives many groups of three members, each busy: the next slot is always in another
+ * group.
+ */
 @State(Scope.Thread)
 @BenchmarkMode(Mode.AverageTime)
 @OutputTimeUnit(TimeUnit.NANOSECONDS)

@@ -175,16 +175,16 @@ public sealed interface Input {
     record MayGrantLeases(long nanosMax) implements Input {}
 
     /**
-     * Whoever drives this replica has found out, by other means than its ticks, that the leader is gone. From now on it grants
-     * pre-votes. Told to a node that does not follow it is forgotten.
+     * Whoever drives this replica has found out, by other means than its ticks, that the leader is gone. From now on it
+     * grants pre-votes. Told to a node that does not follow it is forgotten.
      *
      * @param campaigns whether it asks for pre-votes at once; else it leaves others their time
      */
     record LeaderLost(boolean campaigns) implements Input {}
 
     /**
-     * What is executed shall leave memory, whoever lacks it. Slots go once the disk says that they are chosen, so this is repeated
-     * while {@link Replica#isExecutedInMemory}.
+     * What is executed shall leave memory, whoever lacks it. Slots go once the disk says that they are chosen, so this
+     * is repeated while {@link Replica#isExecutedInMemory}.
      */
     record Shed() implements Input {}
 }

@@ -159,8 +159,8 @@ final class EventLoop implements Job {
     }
 
     /**
-     * Takes a turn of a hosted node that leaves to the next visit whatever can wait. Of thousands of nodes none is in the
-     * processor's cache, so each part that a turn looks at costs more than the protocol does.
+     * Takes a turn of a hosted node that leaves to the next visit whatever can wait. Of thousands of nodes none is in
+     * the processor's cache, so each part that a turn looks at costs more than the protocol does.
      */
     void briefTurn(boolean isCrowded) {
         mayHaveCalls |= takeMail(false);

@@ -23,9 +23,11 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A node whose threads and ports are those of a host: its catalog, or one of its groups. What runs is what a single node runs.
+ * A node whose threads and ports are those of a host: its catalog, or one of its groups. What runs is what a single
+ * node runs.
  *
- * <p>Owned by the host's loop, but for its jobs, of which each is worked on by one thread at a time, and for {@link #calls}.
+ * <p>Owned by the host's loop, but for its jobs, of which each is worked on by one thread at a time, and for
+ * {@link #calls}.
  *
  * @param <C> commands
  * @param <R> their answers
@@ -189,7 +191,10 @@ public final class HostedNode<C, R> {
         return parts.addresses().members();
     }
 
-    /** {@return whether a frame of another host counts} Of a catalog, which writes down how far that host's storage has come. */
+    /**
+     * {@return whether a frame of another host counts} Of a catalog, which writes down how far that host's storage has
+     * come.
+     */
     public boolean admits(Envelope envelope) {
         if (parts.handshake().problem(envelope.from(), envelope) != null) {
             return false;
@@ -214,7 +219,9 @@ public final class HostedNode<C, R> {
         gate().reachable(member, isReached);
     }
 
-    /** A group need not hear all members before it uses what all hosts can read: it may be created while one is away. */
+    /**
+     * A group need not hear all members before it uses what all hosts can read: it may be created while one is away.
+     */
     public void trust(HostedNode<?, ?> catalog) {
         parts.raising().trust(catalog.parts.levels());
     }

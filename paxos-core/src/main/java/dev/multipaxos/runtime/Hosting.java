@@ -6,8 +6,8 @@ import dev.multipaxos.runtime.loop.Meters;
 import dev.multipaxos.runtime.loop.Room;
 
 /**
- * What a node has of its host, in place of its own, if it is one of many groups in a process. Such a node gets ticks only when it is
- * {@linkplain HostedNode#visit visited}.
+ * What a node has of its host, in place of its own, if it is one of many groups in a process. Such a node gets ticks
+ * only when it is {@linkplain HostedNode#visit visited}.
  *
  * @param room what may wait for it
  * @param callbacks run what the application chains to its calls
@@ -27,7 +27,9 @@ public record Hosting(Room room, Callbacks callbacks, Meters meters, Program pro
          */
         boolean isBehind(long ownApplyBytes);
 
-        /** {@return for how long the write to the journal lasts that is under way, in nanoseconds; 0 if there is none} */
+        /**
+         * {@return for how long the write to the journal lasts that is under way, in nanoseconds; 0 if there is none}
+         */
         long writingNanos();
 
         /** {@return milliseconds in which the host was running; any thread} */

@@ -24,8 +24,8 @@ import org.jspecify.annotations.Nullable;
 public final class ClientSession<C extends NumberedCall> {
 
     /**
-     * Where the calls from a number on are, by their numbers modulo the size. Calls never move to a larger ring, since another thread
-     * may just take them out: earlier ones stay where they are.
+     * Where the calls from a number on are, by their numbers modulo the size. Calls never move to a larger ring, since
+     * another thread may just take them out: earlier ones stay where they are.
      */
     private record Ring<C>(
             AtomicReferenceArray<@Nullable C> calls,

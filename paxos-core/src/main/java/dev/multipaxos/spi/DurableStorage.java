@@ -259,16 +259,21 @@ public interface DurableStorage extends AutoCloseable {
      * @param group the group, positive
      * @param upTo as in {@link DurableStorage#trim}; {@link #GONE} if the group has left for good
      * @param restatedFrom as in {@link DurableStorage#trim}
-     * @param copiedFrom a durable position behind which all was said again that is needed of the group, slots too; 0 if there is
-     *     none. It need not be remembered beyond this life
+     * @param copiedFrom a durable position behind which all was said again that is needed of the group, slots too; 0 if
+     *     there is none. It need not be remembered beyond this life
      */
     record GroupTrim(int group, long upTo, long restatedFrom, long copiedFrom) {
 
-        /** In place of a slot: {@link DurableStorage#trimmedUpTo} says so as long as any record of the group is left. */
+        /**
+         * In place of a slot: {@link DurableStorage#trimmedUpTo} says so as long as any record of the group is left.
+         */
         public static final long GONE = Long.MAX_VALUE;
     }
 
-    /** {@return whether {@link #trimGroups} is implemented, which a {@code PaxosHost} needs; unless overridden it is not} */
+    /**
+     * {@return whether {@link #trimGroups} is implemented, which a {@code PaxosHost} needs; unless overridden it is
+     * not}
+     */
     default boolean trimsGroups() {
         return false;
     }

@@ -214,8 +214,8 @@ public interface SnapshotStore {
     }
 
     /**
-     * Deletes all snapshots of a group that has left a {@code PaxosHost}. What is being read goes when its last reader closes it. A
-     * crash may leave some. Unless overridden they all stay.
+     * Deletes all snapshots of a group that has left a {@code PaxosHost}. What is being read goes when its last reader
+     * closes it. A crash may leave some. Unless overridden they all stay.
      *
      * @param group the group, of which no more are written
      * @throws StorageException if the store is closed

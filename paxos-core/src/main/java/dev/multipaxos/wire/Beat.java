@@ -42,7 +42,8 @@ public record Beat(Sender sender, Heard heard, Claims claims) {
     public record Heard(long life, long number, long claims, boolean lacksClaims) {}
 
     /**
-     * The claims that have the numbers above {@code from} and up to {@code to}, but for those that later ones have replaced.
+     * The claims that have the numbers above {@code from} and up to {@code to}, but for those that later ones have
+     * replaced.
      *
      * @param from the number before the first
      * @param to the number of the last

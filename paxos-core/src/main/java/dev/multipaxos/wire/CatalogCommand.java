@@ -2,7 +2,10 @@ package dev.multipaxos.wire;
 
 import java.util.List;
 
-/** What changes the catalog. Each is harmless when it is repeated. {@code heard} are the hosts that its sender is in touch with. */
+/**
+ * What changes the catalog. Each is harmless when it is repeated. {@code heard} are the hosts that its sender is in
+ * touch with.
+ */
 public sealed interface CatalogCommand {
 
     /** A host has started. */

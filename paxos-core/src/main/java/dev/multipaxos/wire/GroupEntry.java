@@ -28,8 +28,8 @@ public record GroupEntry(
     /**
      * One stay of a group on a host.
      *
-     * @param member its id in the group: that of the host, plus 10,000 for each move of the group up to the one that made it. So a
-     *     group can come back to a host, though the id of a member never returns
+     * @param member its id in the group: that of the host, plus 10,000 for each move of the group up to the one that
+     *     made it. So a group can come back to a host, though the id of a member never returns
      * @param number under which the storage of that host keeps it; no other stay there has the same
      * @param leaving whether another one is to take its place
      */

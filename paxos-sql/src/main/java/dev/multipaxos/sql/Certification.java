@@ -12,8 +12,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides in the order of the log whether a transaction may take effect, and lets it. Every member comes to the same answer,
- * since all that it looks at is replicated: the command, the rows, the schema, and when tables changed last.
+ * Decides in the order of the log whether a transaction may take effect, and lets it. Every member comes to the same
+ * answer, since all that it looks at is replicated: the command, the rows, the schema, and when tables changed last.
  */
 final class Certification {
     private final Statements statements;

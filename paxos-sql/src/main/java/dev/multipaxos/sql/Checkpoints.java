@@ -11,8 +11,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Brings what was committed to the disk, on a thread of its own: commits force nothing. A slot is durable once SQLite's log was forced
- * behind it. Then what is in the log moves into the file, as far as no reader still needs the file as it is.
+ * Brings what was committed to the disk, on a thread of its own: commits force nothing. A slot is durable once SQLite's
+ * log was forced behind it. Then what is in the log moves into the file, as far as no reader still needs the file as it
+ * is.
  */
 final class Checkpoints {
     private static final Logger LOG = LoggerFactory.getLogger(Checkpoints.class);
@@ -96,8 +97,8 @@ final class Checkpoints {
     }
 
     /**
-     * Has SQLite's log begin anew. That needs a moment without readers, which may never come by itself if there are many. No reader
-     * begins meanwhile, since they do on this thread, the writer's.
+     * Has SQLite's log begin anew. That needs a moment without readers, which may never come by itself if there are
+     * many. No reader begins meanwhile, since they do on this thread, the writer's.
      */
     void begin(Connection writer) throws SQLException {
         isLong = false;

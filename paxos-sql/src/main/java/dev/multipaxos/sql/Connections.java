@@ -81,7 +81,10 @@ final class Connections {
         }
     }
 
-    /** {@return whether a row or a value broke a rule: the same on every member, and SQLite has taken the statement back} */
+    /**
+     * {@return whether a row or a value broke a rule: the same on every member, and SQLite has taken the statement
+     * back}
+     */
     static boolean isConstraint(SQLException failure) {
         return primaryCode(failure) == SQLiteErrorCode.SQLITE_CONSTRAINT.code
                 || primaryCode(failure) == SQLiteErrorCode.SQLITE_MISMATCH.code;

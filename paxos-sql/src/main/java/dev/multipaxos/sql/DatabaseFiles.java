@@ -13,8 +13,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Which of the files in a directory is the database. A snapshot of another member becomes a new file, and a small one, {@code
- * CURRENT}, says which counts: SQLite would apply what is left of an old file's log to a new file of the same name.
+ * Which of the files in a directory is the database. A snapshot of another member becomes a new file, and a small one,
+ * {@code CURRENT}, says which counts: SQLite would apply what is left of an old file's log to a new file of the same
+ * name.
  */
 final class DatabaseFiles {
     private static final Logger LOG = LoggerFactory.getLogger(DatabaseFiles.class);
@@ -109,8 +110,8 @@ final class DatabaseFiles {
     }
 
     /**
-     * Forces SQLite's log of a file, with all that was committed to it. SQLite's locks are on other files: they would be lost if
-     * somebody else in the process closed those.
+     * Forces SQLite's log of a file, with all that was committed to it. SQLite's locks are on other files: they would
+     * be lost if somebody else in the process closed those.
      */
     static void forceLog(Path file) throws IOException {
         force(Path.of(file + "-wal"));

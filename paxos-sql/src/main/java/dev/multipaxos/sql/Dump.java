@@ -16,7 +16,9 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.List;
 
-/** A whole database as a stream of rows: equal databases are equal bytes, whatever version of SQLite wrote their files. */
+/**
+ * A whole database as a stream of rows: equal databases are equal bytes, whatever version of SQLite wrote their files.
+ */
 final class Dump {
     private static final int FORMAT = 1;
     private static final int BUFFER_BYTES = 64 << 10;

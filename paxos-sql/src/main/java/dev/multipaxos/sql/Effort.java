@@ -7,8 +7,8 @@ import java.util.List;
 import org.sqlite.ProgressHandler;
 
 /**
- * Bounds what a transaction may do while the member executes no commands. It counts what SQLite does, and not time, so that a busy
- * machine refuses nothing that another one takes.
+ * Bounds what a transaction may do while the member executes no commands. It counts what SQLite does, and not time, so
+ * that a busy machine refuses nothing that another one takes.
  */
 final class Effort extends ProgressHandler {
     private static final int INSTRUCTIONS =

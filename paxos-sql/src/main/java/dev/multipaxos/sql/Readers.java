@@ -15,8 +15,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Connections that read beside the one that writes. Each sees the database as it was when the reader began. They begin on the apply
- * thread, since a caller may be answered before the slot's transaction ends; then they belong to whoever asked.
+ * Connections that read beside the one that writes. Each sees the database as it was when the reader began. They begin
+ * on the apply thread, since a caller may be answered before the slot's transaction ends; then they belong to whoever
+ * asked.
  */
 final class Readers {
     /** A reader keeps SQLite's log from shrinking, so it ends when it has not been used for so long. */
@@ -48,8 +49,8 @@ final class Readers {
     }
 
     /**
-     * A reader that somebody waits for, on another thread than the one where it begins. It ends with this, also if it begins only
-     * after its caller has given up.
+     * A reader that somebody waits for, on another thread than the one where it begins. It ends with this, also if it
+     * begins only after its caller has given up.
      */
     static final class Opening implements AutoCloseable {
         private @Nullable Reader reader;

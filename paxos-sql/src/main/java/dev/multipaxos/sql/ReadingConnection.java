@@ -14,8 +14,9 @@ import org.sqlite.SQLiteConfig;
 import org.sqlite.jdbc4.JDBC4Connection;
 
 /**
- * A connection that can only read, and is lent to an application's code. It closes what that leaves open, since a result that nobody
- * has read to its end would show an old state to whoever comes next. It can be ended while a query runs.
+ * A connection that can only read, and is lent to an application's code. It closes what that leaves open, since a
+ * result that nobody has read to its end would show an old state to whoever comes next. It can be ended while a query
+ * runs.
  */
 final class ReadingConnection extends JDBC4Connection {
     private static final int INSTRUCTIONS =

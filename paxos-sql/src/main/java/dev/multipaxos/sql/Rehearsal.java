@@ -12,8 +12,8 @@ import org.sqlite.SQLiteConnection;
 import org.sqlite.core.DB;
 
 /**
- * What a transaction does while it is tried out on one member, on the apply thread between two slots. SQLite takes all of it back;
- * the rows that {@link Recorder} heard of are what the members then agree on.
+ * What a transaction does while it is tried out on one member, on the apply thread between two slots. SQLite takes all
+ * of it back; the rows that {@link Recorder} heard of are what the members then agree on.
  */
 final class Rehearsal implements Sql {
     private final Thread thread = Thread.currentThread();

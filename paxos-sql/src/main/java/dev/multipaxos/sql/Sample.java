@@ -9,8 +9,8 @@ import java.util.OptionalLong;
 import java.util.SplittableRandom;
 
 /**
- * Sums up some rows, the same ones on every member, so that members notice when their databases differ. Each time it is another
- * table, and another place in it if its key is a number; else the rows with the lowest keys.
+ * Sums up some rows, the same ones on every member, so that members notice when their databases differ. Each time it is
+ * another table, and another place in it if its key is a number; else the rows with the lowest keys.
  */
 final class Sample {
     private static final int ROWS = 1_000;

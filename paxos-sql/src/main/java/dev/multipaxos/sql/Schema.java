@@ -215,8 +215,8 @@ record Schema(long number, List<Table> tables) {
     }
 
     /**
-     * {@return what creates the schema again, in the order in which it was created} SQLite checks constraints in that order, and names
-     * the first one that does not hold: every member must name the same.
+     * {@return what creates the schema again, in the order in which it was created} SQLite checks constraints in that
+     * order, and names the first one that does not hold: every member must name the same.
      */
     static List<Created> created(Connection connection) throws SQLException {
         return created(connection, Schema::isOfApplication);

@@ -10,8 +10,8 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Keys that AUTOINCREMENT gives. A member that is behind would give one again that others have given since, and whose row is gone: so
- * such a key holds only if the table has given no other one meanwhile.
+ * Keys that AUTOINCREMENT gives. A member that is behind would give one again that others have given since, and whose
+ * row is gone: so such a key holds only if the table has given no other one meanwhile.
  */
 final class Sequences {
     private Sequences() {}

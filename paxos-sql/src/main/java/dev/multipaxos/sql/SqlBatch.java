@@ -5,8 +5,9 @@ import dev.multipaxos.sql.proto.SqlProto.Statement;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Statements that take effect together or not at all, for those who are no members: {@code new SqlBatch().update("UPDATE account SET
- * balance = balance - ? WHERE id = ? AND balance >= ?", 100, 7, 100).expectRows(1).update(…)}. Not thread-safe.
+ * Statements that take effect together or not at all, for those who are no members: {@code new
+ * SqlBatch().update("UPDATE account SET balance = balance - ? WHERE id = ? AND balance >= ?", 100, 7,
+ * 100).expectRows(1).update(…)}. Not thread-safe.
  */
 public final class SqlBatch {
     private final Rehearse.Builder statements = Rehearse.newBuilder();
@@ -45,7 +46,8 @@ public final class SqlBatch {
     }
 
     /**
-     * Says how many rows the statement before must change, or find. If it is another number, nothing of the batch takes effect.
+     * Says how many rows the statement before must change, or find. If it is another number, nothing of the batch takes
+     * effect.
      *
      * @param rows the number
      * @return this

@@ -12,7 +12,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Uses a {@link SqlDatabase} from a process that is no member. All methods may be called from any thread, and wait for their result.
+ * Uses a {@link SqlDatabase} from a process that is no member. All methods may be called from any thread, and wait for
+ * their result.
  */
 public final class SqlClient implements AutoCloseable {
     private final PaxosClient<Request, Answer> client;
@@ -48,13 +49,15 @@ public final class SqlClient implements AutoCloseable {
     }
 
     /**
-     * Runs statements as one transaction: all take effect, or none. A member tries them out, and runs them again if others have changed
-     * the same rows meanwhile, up to 50 times.
+     * Runs statements as one transaction: all take effect, or none. A member tries them out, and runs them again if
+     * others have changed the same rows meanwhile, up to 50 times.
      *
      * @param batch the statements
      * @return what each of them did, once their changes are durable on a majority of members
-     * @throws SqlException if one cannot be carried out or changes another number of rows than it has to; nothing has taken effect
-     * @throws dev.multipaxos.PaxosException if the cluster does not answer; it says whether the batch may have taken effect
+     * @throws SqlException if one cannot be carried out or changes another number of rows than it has to; nothing has
+     *     taken effect
+     * @throws dev.multipaxos.PaxosException if the cluster does not answer; it says whether the batch may have taken
+     *     effect
      */
     public List<SqlResult> execute(SqlBatch batch) {
         Request request = Request.newBuilder().setRehearse(batch.encoded(false)).build();

@@ -20,13 +20,13 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A SQL database that every member of a cluster has a copy of, in this process. Transactions are atomic, see one state of the
- * database, and survive the loss of any minority of members. {@code docs/guide/sql.md} says what can be done with it, and which
- * anomalies can happen.
+ * A SQL database that every member of a cluster has a copy of, in this process. Transactions are atomic, see one state
+ * of the database, and survive the loss of any minority of members. {@code docs/guide/sql.md} says what can be done
+ * with it, and which anomalies can happen.
  *
- * <p>All methods may be called from any thread, and wait for their result; not from callbacks of the node's, which would hold it up:
- * there they throw {@link IllegalStateException}. What the cluster cannot do is a {@link dev.multipaxos.PaxosException}, which says
- * whether the transaction may have taken effect.
+ * <p>All methods may be called from any thread, and wait for their result; not from callbacks of the node's, which
+ * would hold it up: there they throw {@link IllegalStateException}. What the cluster cannot do is a
+ * {@link dev.multipaxos.PaxosException}, which says whether the transaction may have taken effect.
  */
 public final class SqlDatabase implements AutoCloseable {
     private final PaxosNode<Request, Answer> node;
@@ -52,8 +52,8 @@ public final class SqlDatabase implements AutoCloseable {
     }
 
     /**
-     * Runs a transaction: all of it takes effect, or nothing. It runs on this member, and the rows that it has written go to all. If
-     * others have changed one of these rows meanwhile, it runs again, up to 50 times.
+     * Runs a transaction: all of it takes effect, or nothing. It runs on this member, and the rows that it has written
+     * go to all. If others have changed one of these rows meanwhile, it runs again, up to 50 times.
      *
      * @param transaction reads and writes; may run several times
      * @param <T> what it finds out
@@ -122,9 +122,9 @@ public final class SqlDatabase implements AutoCloseable {
     }
 
     /**
-     * Changes the schema, unless a migration of this id has. Call it at every start, on every member, with all migrations that there
-     * ever were, in their order. Statements are {@code CREATE}, {@code ALTER} and {@code DROP} of tables, indexes and views. They run on
-     * every member, which executes nothing else meanwhile.
+     * Changes the schema, unless a migration of this id has. Call it at every start, on every member, with all
+     * migrations that there ever were, in their order. Statements are {@code CREATE}, {@code ALTER} and {@code DROP} of
+     * tables, indexes and views. They run on every member, which executes nothing else meanwhile.
      *
      * @param id names the migration for ever, {@code "001-accounts"} for instance
      * @param statements one or more, in one text or several
@@ -221,7 +221,8 @@ public final class SqlDatabase implements AutoCloseable {
         }
 
         /**
-         * Says that this member comes to a cluster that runs, as {@link PaxosNode.Builder#join(Member, String...)} does.
+         * Says that this member comes to a cluster that runs, as {@link PaxosNode.Builder#join(Member, String...)}
+         * does.
          *
          * @param self this member
          * @param seeds addresses of some members, {@code host:port}
@@ -233,7 +234,8 @@ public final class SqlDatabase implements AutoCloseable {
         }
 
         /**
-         * Changes what else a node can be told: another transport, with TLS for instance, another storage, times, limits, a listener.
+         * Changes what else a node can be told: another transport, with TLS for instance, another storage, times,
+         * limits, a listener.
          *
          * @param settings changes the node's builder
          * @return this

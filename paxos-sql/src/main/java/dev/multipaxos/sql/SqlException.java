@@ -13,7 +13,9 @@ public abstract sealed class SqlException extends RuntimeException {
         super(message, cause);
     }
 
-    /** SQLite could not carry out a statement: it has a typing error, for instance, or names a table that is not there. */
+    /**
+     * SQLite could not carry out a statement: it has a typing error, for instance, or names a table that is not there.
+     */
     public static final class Failed extends SqlException {
         private static final long serialVersionUID = 1L;
 
@@ -29,8 +31,8 @@ public abstract sealed class SqlException extends RuntimeException {
     }
 
     /**
-     * A constraint does not hold: two equal unique values, a value that a {@code CHECK} forbids, a parent that is not there.
-     * Inside a transaction it may be caught; only that statement has had no effect.
+     * A constraint does not hold: two equal unique values, a value that a {@code CHECK} forbids, a parent that is not
+     * there. Inside a transaction it may be caught; only that statement has had no effect.
      */
     public static final class Constraint extends SqlException {
         private static final long serialVersionUID = 1L;
@@ -46,7 +48,9 @@ public abstract sealed class SqlException extends RuntimeException {
         }
     }
 
-    /** The statement is good SQL, but cannot be replicated, or has no place here; the message says what to do instead. */
+    /**
+     * The statement is good SQL, but cannot be replicated, or has no place here; the message says what to do instead.
+     */
     public static final class Refused extends SqlException {
         private static final long serialVersionUID = 1L;
 
@@ -74,7 +78,10 @@ public abstract sealed class SqlException extends RuntimeException {
         }
     }
 
-    /** Others changed what the transaction relied on, each time that it ran. Try again later, or touch fewer rows that others need, too. */
+    /**
+     * Others changed what the transaction relied on, each time that it ran. Try again later, or touch fewer rows that
+     * others need, too.
+     */
     public static final class Conflict extends SqlException {
         private static final long serialVersionUID = 1L;
 

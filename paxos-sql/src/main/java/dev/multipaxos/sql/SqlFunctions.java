@@ -13,7 +13,10 @@ final class SqlFunctions {
 
     private SqlFunctions() {}
 
-    /** Adds {@code new_id()}: a new key, above those that this member gave before, and hardly ever one that another gives. */
+    /**
+     * Adds {@code new_id()}: a new key, above those that this member gave before, and hardly ever one that another
+     * gives.
+     */
     static void addNewId(Connection connection) throws SQLException {
         SecureRandom random = new SecureRandom();
         Function.create(

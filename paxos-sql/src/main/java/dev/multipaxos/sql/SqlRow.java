@@ -6,7 +6,10 @@ import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** A row that a query found. Its values are {@link Long}, {@link Double}, {@link String}, {@code byte[]} or null, as SQLite has them. */
+/**
+ * A row that a query found. Its values are {@link Long}, {@link Double}, {@link String}, {@code byte[]} or null, as
+ * SQLite has them.
+ */
 public final class SqlRow {
     private final List<String> columns;
     private final List<@Nullable Object> values;

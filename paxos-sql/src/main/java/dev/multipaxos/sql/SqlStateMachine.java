@@ -21,8 +21,8 @@ import org.jspecify.annotations.Nullable;
 import org.sqlite.Function;
 
 /**
- * The database of one member. Each slot of the log is one transaction of SQLite's, with the slot and the library's entries in it, so
- * that a crash takes back whole slots, which are executed again.
+ * The database of one member. Each slot of the log is one transaction of SQLite's, with the slot and the library's
+ * entries in it, so that a crash takes back whole slots, which are executed again.
  *
  * <p>All of it runs on the apply thread, {@link #close} excepted, which comes behind everything else.
  */
@@ -253,7 +253,10 @@ final class SqlStateMachine implements DurableStateMachine<Request, Answer>, Aut
         }
     }
 
-    /** What fails here fails on this member alone, so it is no answer: the node stops, and executes the slot again when it starts. */
+    /**
+     * What fails here fails on this member alone, so it is no answer: the node stops, and executes the slot again when
+     * it starts.
+     */
     private IllegalStateException failed(SQLException e) {
         return new IllegalStateException(
                 "the database in " + files.directory() + " fails: " + Connections.says(e)

@@ -4,7 +4,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 
-/** A statement as somebody wrote it, cut into words as SQLite cuts it: comments, quoted names and texts are seen for what they are. */
+/**
+ * A statement as somebody wrote it, cut into words as SQLite cuts it: comments, quoted names and texts are seen for
+ * what they are.
+ */
 record SqlText(String text, List<Token> tokens) {
 
     enum Kind {
@@ -158,7 +161,10 @@ record SqlText(String text, List<Token> tokens) {
         return false;
     }
 
-    /** {@return the statement without comments and with one blank between words: equal for what means the same to SQLite} */
+    /**
+     * {@return the statement without comments and with one blank between words: equal for what means the same to
+     * SQLite}
+     */
     String normal() {
         StringBuilder normal = new StringBuilder();
         for (Token token : tokens) {

@@ -3,8 +3,8 @@ package dev.multipaxos.sql;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What {@link SqlDatabase#transact} runs. It may run again if others change the same rows, so it must have no effects but on
- * the database. It must not wait for anything: this member executes no commands meanwhile.
+ * What {@link SqlDatabase#transact} runs. It may run again if others change the same rows, so it must have no effects
+ * but on the database. It must not wait for anything: this member executes no commands meanwhile.
  *
  * @param <T> what it finds out
  * @param <E> what it throws, if that is checked

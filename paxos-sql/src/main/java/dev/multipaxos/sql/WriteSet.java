@@ -23,8 +23,8 @@ final class WriteSet {
      * Makes the command.
      *
      * @param slot the last slot whose effects the rehearsal saw
-     * @param changed the rows that it changed, in that order; steps that are merged would break unique values that two rows
-     *     exchange
+     * @param changed the rows that it changed, in that order; steps that are merged would break unique values that two
+     *     rows exchange
      * @param reliedOn the numbers of the tables that it relied on
      * @return the command
      * @throws SqlException.Refused if a row has no key
@@ -42,8 +42,8 @@ final class WriteSet {
     }
 
     /**
-     * REPLACE removes a row and inserts it again. Its children would be without a parent between these two steps, so they become one
-     * that updates the row.
+     * REPLACE removes a row and inserts it again. Its children would be without a parent between these two steps, so
+     * they become one that updates the row.
      */
     private static List<ChangedRow> joined(Schema schema, List<ChangedRow> changed) {
         List<ChangedRow> joined = new ArrayList<>();
@@ -57,7 +57,10 @@ final class WriteSet {
         return joined;
     }
 
-    /** {@return which of the last rows, all of them removed, has the key of the one that is inserted now; -1 if none has} */
+    /**
+     * {@return which of the last rows, all of them removed, has the key of the one that is inserted now; -1 if none
+     * has}
+     */
     private static int removed(Table table, ChangedRow inserted, List<ChangedRow> rows) {
         if (!table.followers().isEmpty()) {
             return -1; // its children went with it

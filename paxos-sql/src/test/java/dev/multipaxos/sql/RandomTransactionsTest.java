@@ -17,7 +17,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Three members, each somewhere else in the log, run random transactions: they must agree, and be as one plain database. */
+/**
+ * Three members, each somewhere else in the log, run random transactions: they must agree, and be as one plain
+ * database.
+ */
 class RandomTransactionsTest {
     private static final int SLOTS = 120;
 
@@ -36,7 +39,9 @@ class RandomTransactionsTest {
         }
     }
 
-    /** What somebody wants: all that it reads it writes, too, so that the log's order alone decides what comes of it. */
+    /**
+     * What somebody wants: all that it reads it writes, too, so that the log's order alone decides what comes of it.
+     */
     private static List<Call> wanted(SplittableRandom random) {
         int a = random.nextInt(6);
         int b = (a + 1 + random.nextInt(5)) % 6;

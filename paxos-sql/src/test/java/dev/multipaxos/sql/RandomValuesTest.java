@@ -21,8 +21,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Strange values in strange tables. Transactions run one after the other, so none of them may meet a conflict, and the rows must be
- * those of a plain SQLite; a second member that only follows the log must have them, too.
+ * Strange values in strange tables. Transactions run one after the other, so none of them may meet a conflict, and the
+ * rows must be those of a plain SQLite; a second member that only follows the log must have them, too.
  */
 class RandomValuesTest {
     private static final int STATEMENTS = 120;

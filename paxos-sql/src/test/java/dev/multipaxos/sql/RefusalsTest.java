@@ -15,7 +15,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** What would not reach the other members, or make them differ, is refused with what to do instead; the rest means what it means in SQLite. */
+/**
+ * What would not reach the other members, or make them differ, is refused with what to do instead; the rest means what
+ * it means in SQLite.
+ */
 class RefusalsTest {
     private final List<List<Request>> log = new ArrayList<>();
     private LocalMember member;

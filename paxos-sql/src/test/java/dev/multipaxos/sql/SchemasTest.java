@@ -15,7 +15,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Schemas that would let members differ or stop are refused however they are written, and others are not taken for them. */
+/**
+ * Schemas that would let members differ or stop are refused however they are written, and others are not taken for
+ * them.
+ */
 class SchemasTest {
     private final List<List<Request>> log = new ArrayList<>();
     private LocalMember one;

@@ -26,7 +26,10 @@ import java.util.function.Consumer;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Simulated clusters whose members are killed, lose power and their databases: all of them come to the same rows and answers. */
+/**
+ * Simulated clusters whose members are killed, lose power and their databases: all of them come to the same rows and
+ * answers.
+ */
 class SimulatedSqlTest {
     private static final int KEYS = 4;
     private static final int VALUES = 3;

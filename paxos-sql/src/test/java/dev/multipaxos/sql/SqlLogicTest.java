@@ -28,8 +28,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Runs files of sqllogictest through the log of two members, and on a plain SQLite beside it: {@code -Dsqllogictest=DIRECTORY}. A
- * table without a primary key gets one, on both sides. What is refused is left out on both sides, and counted by reason.
+ * Runs files of sqllogictest through the log of two members, and on a plain SQLite beside it:
+ * {@code -Dsqllogictest=DIRECTORY}. A table without a primary key gets one, on both sides. What is refused is left out
+ * on both sides, and counted by reason.
  */
 @Tag("long")
 class SqlLogicTest {
@@ -126,7 +127,10 @@ class SqlLogicTest {
         }
     }
 
-    /** {@return the statement, with a key for a table that has none, and with the columns that it means without saying so} */
+    /**
+     * {@return the statement, with a key for a table that has none, and with the columns that it means without saying
+     * so}
+     */
     private static String withKey(String sql, Connection plain) throws SQLException {
         SqlText text = SqlText.statements(sql).get(0);
         String words = text.normal().toUpperCase(Locale.ROOT);

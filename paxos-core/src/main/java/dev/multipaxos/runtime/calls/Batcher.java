@@ -249,7 +249,9 @@ public final class Batcher {
         }
     }
 
-    /** Says whether other groups keep disk and network busy. Then a second slot in flight only makes batches smaller. */
+    /**
+     * Says whether other groups keep disk and network busy. Then a second slot in flight only makes batches smaller.
+     */
     public void crowded(boolean now) {
         isCrowded = now;
     }

@@ -9,12 +9,17 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Hands groups over to hosts that have less to lead, or that were wished for. Looks at all groups once a second. Owned by the loop. */
+/**
+ * Hands groups over to hosts that have less to lead, or that were wished for. Looks at all groups once a second. Owned
+ * by the loop.
+ */
 final class Balance {
 
     private static final int HAND_OVERS_MAX = 100;
 
-    /** A host gets groups only while its load is below this part of the giver's, so that they do not go back and forth. */
+    /**
+     * A host gets groups only while its load is below this part of the giver's, so that they do not go back and forth.
+     */
     private static final double MARGIN = 0.8;
 
     /** So many times T a host must have been in touch before it is given any group. */

@@ -19,8 +19,8 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /**
- * Drives the catalog's node, and does what a host owes to the catalog: becomes a member, says that it has started, reports what is
- * done, and lets retired hosts go. Whatever stops that node stops the host. Owned by the loop.
+ * Drives the catalog's node, and does what a host owes to the catalog: becomes a member, says that it has started,
+ * reports what is done, and lets retired hosts go. Whatever stops that node stops the host. Owned by the loop.
  */
 final class CatalogDuties implements Tenant {
 

@@ -5,7 +5,10 @@ import dev.multipaxos.spi.Transport;
 import dev.multipaxos.wire.ClientCodec;
 import dev.multipaxos.wire.GroupEntry.Placement;
 
-/** The transport as a group's node has it: a member is reached over the connection to its host, which the catalog's node keeps. */
+/**
+ * The transport as a group's node has it: a member is reached over the connection to its host, which the catalog's node
+ * keeps.
+ */
 record GroupTransport(int self, int group, HostTransport transport) implements Transport {
 
     @Override

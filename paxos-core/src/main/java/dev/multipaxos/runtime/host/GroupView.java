@@ -74,7 +74,10 @@ final class GroupView {
         return isNews;
     }
 
-    /** {@return whether the leader has led long enough to try a hand-over: twice as long after each one that came to nothing} */
+    /**
+     * {@return whether the leader has led long enough to try a hand-over: twice as long after each one that came to
+     * nothing}
+     */
     boolean takeHandOver(long nowNanos, long afterNanos) {
         long led = nowNanos - sinceNanos;
         if (handOvers > 0 ? nowNanos - triedNanos < afterNanos << Math.min(handOvers, 6) : led < afterNanos) {

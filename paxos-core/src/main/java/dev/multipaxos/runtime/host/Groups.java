@@ -22,7 +22,10 @@ final class Groups {
 
     private static final Logger LOG = LoggerFactory.getLogger(Groups.class);
 
-    /** So many groups come from other hosts at a time. One that takes longer than its patience goes on, and holds up no other. */
+    /**
+     * So many groups come from other hosts at a time. One that takes longer than its patience goes on, and holds up no
+     * other.
+     */
     private static final int ARRIVING_MAX = 256;
 
     private static final long ARRIVING_NANOS = 60_000_000_000L;
@@ -106,8 +109,8 @@ final class Groups {
     }
 
     /**
-     * What the journal has opens at once. Anything else waits until the catalog is known to be current: after a crash it may name a
-     * stay that is over and deleted, whose member would begin again without its promises.
+     * What the journal has opens at once. Anything else waits until the catalog is known to be current: after a crash
+     * it may name a stay that is over and deleted, whose member would begin again without its promises.
      */
     private void add(GroupEntry entry, Placement own) {
         HostedType<?, ?, ?> type = types.get(entry.type());

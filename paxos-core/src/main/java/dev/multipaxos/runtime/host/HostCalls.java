@@ -26,8 +26,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the application asks of a host: changes of the catalog, and calls of groups that are not open yet. Nothing waits, and futures
- * are completed on threads for callbacks. Thread-safe.
+ * What the application asks of a host: changes of the catalog, and calls of groups that are not open yet. Nothing
+ * waits, and futures are completed on threads for callbacks. Thread-safe.
  */
 public final class HostCalls {
 
@@ -96,7 +96,9 @@ public final class HostCalls {
                                 + to)));
     }
 
-    /** A host that gets a group anew deletes it first. Without a majority of the others that would be the group's end. */
+    /**
+     * A host that gets a group anew deletes it first. Without a majority of the others that would be the group's end.
+     */
     private void checkRenewal(String name, int from, int to) {
         GroupEntry entry = catalog.group(name);
         if (from == to && entry != null) {

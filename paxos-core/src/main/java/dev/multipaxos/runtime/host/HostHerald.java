@@ -13,8 +13,8 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /**
- * Tells the application's listener what happens, in order, on a thread of its own; and keeps thousands of groups from flooding the
- * log. Before {@link #begin} the listener is called by whoever has the news. Thread-safe.
+ * Tells the application's listener what happens, in order, on a thread of its own; and keeps thousands of groups from
+ * flooding the log. Before {@link #begin} the listener is called by whoever has the news. Thread-safe.
  */
 final class HostHerald {
 

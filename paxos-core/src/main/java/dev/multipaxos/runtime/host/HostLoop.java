@@ -26,8 +26,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The one thread that owns the protocol of all groups. A turn takes the mail, gives a turn to each group that has something new, and
- * pushes for all of them together: one hand-over to the disk, one to the state machines, one flush to the network.
+ * The one thread that owns the protocol of all groups. A turn takes the mail, gives a turn to each group that has
+ * something new, and pushes for all of them together: one hand-over to the disk, one to the state machines, one flush
+ * to the network.
  */
 final class HostLoop implements Job, Hosting.Host {
 

@@ -15,7 +15,10 @@ import dev.multipaxos.runtime.loop.TimeSource;
 import dev.multipaxos.wire.CatalogCommand;
 import dev.multipaxos.wire.CatalogCommand.Answer;
 
-/** What the parts of a host work with. {@code limits} are those of the settings, or larger ones of the hosts that it has joined. */
+/**
+ * What the parts of a host work with. {@code limits} are those of the settings, or larger ones of the hosts that it has
+ * joined.
+ */
 record HostParts(
         HostSettings settings,
         Limits limits,

@@ -43,8 +43,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A running host: puts it together, and sees to its end. {@link #start} gives it threads; after {@link #open} its owner takes each step
- * itself, as a simulation does. Thread-safe, but for those steps.
+ * A running host: puts it together, and sees to its end. {@link #start} gives it threads; after {@link #open} its owner
+ * takes each step itself, as a simulation does. Thread-safe, but for those steps.
  */
 public final class HostRuntime {
 
@@ -258,7 +258,10 @@ public final class HostRuntime {
         return (int) all.stream().filter(which).count();
     }
 
-    /** As {@link dev.multipaxos.PaxosHost#close}. A thread that has a part in the end cannot wait for it: there another one does. */
+    /**
+     * As {@link dev.multipaxos.PaxosHost#close}. A thread that has a part in the end cannot wait for it: there another
+     * one does.
+     */
     public void close() {
         loop.stop(null);
         if (!threads.isJob()) {

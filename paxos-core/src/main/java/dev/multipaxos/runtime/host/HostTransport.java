@@ -15,8 +15,8 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The one transport of a host. The catalog's node has it as if it were alone: it greets, judges who may connect, and dials. Beats and
- * the frames of groups are taken out of what arrives, and go to the loop.
+ * The one transport of a host. The catalog's node has it as if it were alone: it greets, judges who may connect, and
+ * dials. Beats and the frames of groups are taken out of what arrives, and go to the loop.
  */
 final class HostTransport implements Transport {
 

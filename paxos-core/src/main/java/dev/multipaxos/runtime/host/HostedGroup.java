@@ -25,8 +25,8 @@ import org.slf4j.Logger;
 import org.slf4j.event.Level;
 
 /**
- * One stay of a group on this host, from the moment that the catalog names it: it waits, opens, runs, and stops. Owned by the loop,
- * but for what says otherwise.
+ * One stay of a group on this host, from the moment that the catalog names it: it waits, opens, runs, and stops. Owned
+ * by the loop, but for what says otherwise.
  *
  * @param <S> the state machine
  * @param <C> commands
@@ -292,7 +292,10 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Te
 
     // ---- turns
 
-    /** What is for an earlier stay, or from a member of which the catalog here says nothing yet, is dropped: it is sent again. */
+    /**
+     * What is for an earlier stay, or from a member of which the catalog here says nothing yet, is dropped: it is sent
+     * again.
+     */
     void onFrame(int fromHost, Envelope address, Bytes frame) {
         Running run = running;
         Placement sender = entry.on(fromHost);

@@ -49,7 +49,10 @@ import org.jspecify.annotations.Nullable;
  */
 final class HostedType<S extends StateMachine<C, R>, C, R> {
 
-    /** The window of every group, for ever. A move fills it with empty slots, and each resting group has a ring of four times the size. */
+    /**
+     * The window of every group, for ever. A move fills it with empty slots, and each resting group has a ring of four
+     * times the size.
+     */
     private static final int ALPHA = 32;
 
     /** So many of the type's first snapshots in a life of the host are restored on trial. */
@@ -89,7 +92,9 @@ final class HostedType<S extends StateMachine<C, R>, C, R> {
         return meters;
     }
 
-    /** {@return a new state machine} The first time it asks twice, so that a factory that keeps them is noticed at once. */
+    /**
+     * {@return a new state machine} The first time it asks twice, so that a factory that keeps them is noticed at once.
+     */
     S make(String name, int number) {
         if (!makesNewOnes && !type.isStored()) {
             makeOne(name, number);
@@ -167,7 +172,10 @@ final class HostedType<S extends StateMachine<C, R>, C, R> {
         return program;
     }
 
-    /** Follows from the catalog alone, so it is the same on every host. Founders have the catalog's id in place of an address. */
+    /**
+     * Follows from the catalog alone, so it is the same on every host. Founders have the catalog's id in place of an
+     * address.
+     */
     private FoundingRecord founding(GroupEntry entry) {
         FoundingRecord hosts = host.catalogNode().identity().founding();
         Quorums quorums = entry.quorums();
@@ -185,8 +193,8 @@ final class HostedType<S extends StateMachine<C, R>, C, R> {
     }
 
     /**
-     * Sets a new state machine to a snapshot, unless enough have shown that {@code restore} reads what {@code writeTo} writes. One
-     * with a store of its own needs no snapshot for this host's sake.
+     * Sets a new state machine to a snapshot, unless enough have shown that {@code restore} reads what {@code writeTo}
+     * writes. One with a store of its own needs no snapshot for this host's sake.
      *
      * @throws StorageException if that fails
      */

@@ -14,8 +14,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes the members of a group those that the catalog wishes for. Whoever leads does it, and remembers nothing: the id of a change is
- * the number of the newest placement, and these only rise, so a leader whose catalog lags cannot undo a later change.
+ * Makes the members of a group those that the catalog wishes for. Whoever leads does it, and remembers nothing: the id
+ * of a change is the number of the newest placement, and these only rise, so a leader whose catalog lags cannot undo a
+ * later change.
  */
 final class Moves {
 
@@ -31,7 +32,10 @@ final class Moves {
         return changes.isEmpty() ? 0 : changes.get(changes.size() - 1).id();
     }
 
-    /** {@return what a leader is to ask its replica for; null if nothing, or if a new member has not spoken yet or cannot take part} */
+    /**
+     * {@return what a leader is to ask its replica for; null if nothing, or if a new member has not spoken yet or
+     * cannot take part}
+     */
     static Input.@Nullable Change next(HostParts host, Peers peers, GroupEntry entry, Replica replica) {
         Register register = replica.register();
         if (!register.isSettled() || lastChange(register) >= entry.newest().number()) {

@@ -11,9 +11,9 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * What this host has to tell another one of the groups that it leads: the last claim for each, numbered in the order in which they
- * were made. The other one says up to which number it has them all, so what was lost is found exactly, and a host that has started
- * again gets everything. Owned by the loop.
+ * What this host has to tell another one of the groups that it leads: the last claim for each, numbered in the order in
+ * which they were made. The other one says up to which number it has them all, so what was lost is found exactly, and a
+ * host that has started again gets everything. Owned by the loop.
  */
 final class OwnClaims {
 

@@ -8,7 +8,10 @@ import java.util.Map;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Another host: whether it lives, and which groups it says that it leads. Time is counted in this host's ticks. Owned by the loop. */
+/**
+ * Another host: whether it lives, and which groups it says that it leads. Time is counted in this host's ticks. Owned
+ * by the loop.
+ */
 final class Peer {
 
     private final int id;

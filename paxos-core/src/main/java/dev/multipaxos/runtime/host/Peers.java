@@ -13,8 +13,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The other hosts. One beat to each of them in every heartbeat stands for the heartbeats of all groups that have nothing to do. Only
- * liveness depends on it. Owned by the loop, but for {@link #inTouch}.
+ * The other hosts. One beat to each of them in every heartbeat stands for the heartbeats of all groups that have
+ * nothing to do. Only liveness depends on it. Owned by the loop, but for {@link #inTouch}.
  */
 final class Peers {
 

@@ -14,9 +14,9 @@ import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides what a group's replica needs of time. It gets ticks only while something is open or missing; that its leader lives it learns
- * from the beats of that one's host. Only liveness depends on this: a claim is handed to the replica as the heartbeat that its leader
- * could have sent, and no safety depends on ticks. Owned by the loop.
+ * Decides what a group's replica needs of time. It gets ticks only while something is open or missing; that its leader
+ * lives it learns from the beats of that one's host. Only liveness depends on this: a claim is handed to the replica as
+ * the heartbeat that its leader could have sent, and no safety depends on ticks. Owned by the loop.
  */
 final class Vigil {
 
@@ -157,8 +157,8 @@ final class Vigil {
     }
 
     /**
-     * Whether a campaign could succeed. Hosts that are in touch with a leader would refuse it, so one bad link wakes no group. While
-     * members change it is not known here who decides.
+     * Whether a campaign could succeed. Hosts that are in touch with a leader would refuse it, so one bad link wakes no
+     * group. While members change it is not known here who decides.
      */
     private boolean canElect() {
         Register register = replica.register();
@@ -173,7 +173,9 @@ final class Vigil {
                 unheard != null && mayLead ? Placement.hostOf(unheard.ballot().node()) : 0);
     }
 
-    /** {@return whether the members that are in touch are a quorum, without those that are in touch with a certain host} */
+    /**
+     * {@return whether the members that are in touch are a quorum, without those that are in touch with a certain host}
+     */
     private boolean hasQuorum(int without) {
         Configuration members = replica.register().members();
         long votes = 0;

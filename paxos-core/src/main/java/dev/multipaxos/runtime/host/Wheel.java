@@ -8,9 +8,10 @@ import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Says whose visit is due. A group is awake from its last turn until a visit finds nothing to do, and is visited once a heartbeat. So
- * many get ticks at once and no more: where thousands are awake, time passes more slowly for all of them, and repeats and campaigns
- * do not add to the load that has caused them. A group that rests is nowhere in here, unless it has set an alarm. Owned by the loop.
+ * Says whose visit is due. A group is awake from its last turn until a visit finds nothing to do, and is visited once a
+ * heartbeat. So many get ticks at once and no more: where thousands are awake, time passes more slowly for all of them,
+ * and repeats and campaigns do not add to the load that has caused them. A group that rests is nowhere in here, unless
+ * it has set an alarm. Owned by the loop.
  */
 final class Wheel {
 

@@ -12,8 +12,8 @@ import org.slf4j.spi.CallerBoundaryAware;
 import org.slf4j.spi.LoggingEventBuilder;
 
 /**
- * The logger of a node's parts. Where a thread works for one of a host's groups, each line names the group, and the host says at
- * which level it is written: what is news of a single node is noise of ten thousand. Thread-safe.
+ * The logger of a node's parts. Where a thread works for one of a host's groups, each line names the group, and the
+ * host says at which level it is written: what is news of a single node is noise of ten thousand. Thread-safe.
  */
 public final class NodeLog extends LegacyAbstractLogger {
 

@@ -94,7 +94,9 @@ public final class StampClock {
         this.unset = wall < Math.max(heard, UNSET_MILLIS);
     }
 
-    /** Hours may pass between two looks. The monotonic clock itself leaves out the times in which the process has slept. */
+    /**
+     * Hours may pass between two looks. The monotonic clock itself leaves out the times in which the process has slept.
+     */
     public void readRarely() {
         isReadRarely = true;
     }
@@ -155,8 +157,8 @@ public final class StampClock {
     }
 
     /**
-     * New stamps go on as this clock does, and old ones do not. It matters in a group that rests, where no new stamp may
-     * follow to put this clock right again.
+     * New stamps go on as this clock does, and old ones do not. It matters in a group that rests, where no new stamp
+     * may follow to put this clock right again.
      */
     private boolean isCatchingUp(long log) {
         return isReadRarely && Math.abs((log - doubtedMillis) - (looked - doubted)) > NEAR_MILLIS / 2;

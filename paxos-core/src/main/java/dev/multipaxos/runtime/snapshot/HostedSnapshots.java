@@ -3,8 +3,8 @@ package dev.multipaxos.runtime.snapshot;
 import dev.multipaxos.spi.SnapshotStore;
 
 /**
- * The snapshots of one of a host's groups. Small ones are records of the journal, and become durable with its next force: later
- * than {@link SnapshotStore.Writer#commit} returns.
+ * The snapshots of one of a host's groups. Small ones are records of the journal, and become durable with its next
+ * force: later than {@link SnapshotStore.Writer#commit} returns.
  */
 public interface HostedSnapshots extends SnapshotStore {
 

@@ -308,7 +308,10 @@ public final class Snapshots {
         tell.accept(listener -> listener.snapshotKept(kept.slot()));
     }
 
-    /** A journal that is shared with other groups has grown. Begins a snapshot, unless one is being taken or none can be. */
+    /**
+     * A journal that is shared with other groups has grown. Begins a snapshot, unless one is being taken or none can
+     * be.
+     */
     public void onDue() {
         if (!taking && !repair.isRebuilding()) {
             begin();

@@ -17,8 +17,8 @@ import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A state machine with a store of its own that belongs to no node, and is run as one without: snapshots are tried out in
- * it. Whenever it gets one, its process ends before, and often in the middle, too.
+ * A state machine with a store of its own that belongs to no node, and is run as one without: snapshots are tried out
+ * in it. Whenever it gets one, its process ends before, and often in the middle, too.
  */
 final class Detached<C, R extends @Nullable Object> implements StateMachine<C, R>, StateMachineWrapper {
 

@@ -126,8 +126,8 @@ final class Load<C, R extends @Nullable Object> {
     // ---- the state machine
 
     /**
-     * {@return a state machine that understands these commands, for the next life of a node; whether it may keep a store
-     * is to be said}
+     * {@return a state machine that understands these commands, for the next life of a node; whether it may keep a
+     * store is to be said}
      */
     CheckedMachine<C, R> machine(int node, SplittableRandom checks, boolean mayKeep) {
         int life = lives.merge(node, 1, Integer::sum);

@@ -59,7 +59,9 @@ final class StoreFacts {
         changes.put(slot, new Change(true, List.copyOf(all)));
     }
 
-    /** The state machine says that a crash takes it back no further than to a slot. {@return what is wrong with that} */
+    /**
+     * The state machine says that a crash takes it back no further than to a slot. {@return what is wrong with that}
+     */
     @Nullable
     String saysDurable(long slot) {
         if (slot <= durable) { // less than it could say, as it may when it was just opened

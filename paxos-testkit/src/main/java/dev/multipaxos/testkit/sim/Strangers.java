@@ -87,7 +87,9 @@ final class Strangers {
                 .allMatch(other -> other == node || other.facts().knownLife(node.id()) >= life);
     }
 
-    /** Of a store that the state machine has of its own there is no old copy, and none of the disk is any good without. */
+    /**
+     * Of a store that the state machine has of its own there is no old copy, and none of the disk is any good without.
+     */
     private void withOldCopy(SimulatedNode node, SplittableRandom random, Consumer<SimulatedDisk> use) {
         if (mayStrike(node) && !node.hasStore()) {
             copies.computeIfAbsent(node.id(), id -> new Copy(node.disk().copy(), node.bootCount()));

@@ -24,10 +24,10 @@ public interface Workload<C, R extends @Nullable Object> {
     StateMachine<C, R> stateMachine();
 
     /**
-     * Makes a state machine that may have a store of its own. If it is a {@link dev.multipaxos.DurableStateMachine}, the
-     * node runs it as one: the process ends and the power fails, also in the middle of a slot or of an {@code install};
-     * and now and then the whole store is lost, if {@code open} says {@code LOST} of a new one. If it is {@link
-     * AutoCloseable}, it is closed when its life is over.
+     * Makes a state machine that may have a store of its own. If it is a {@link dev.multipaxos.DurableStateMachine},
+     * the node runs it as one: the process ends and the power fails, also in the middle of a slot or of an
+     * {@code install}; and now and then the whole store is lost, if {@code open} says {@code LOST} of a new one. If it
+     * is {@link AutoCloseable}, it is closed when its life is over.
      *
      * @param place whose it is, and where it keeps what must outlive the node
      * @return the state machine; that of {@link #stateMachine()}, as is the default, if it needs no place. Whoever

@@ -24,8 +24,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Counts how often it was given each number, in a file that each transaction writes anew. It says only now and then that
- * a transaction is durable, as a database does that forces several at once.
+ * Counts how often it was given each number, in a file that each transaction writes anew. It says only now and then
+ * that a transaction is durable, as a database does that forces several at once.
  */
 class Tally implements DurableStateMachine<Integer, Long>, AutoCloseable {
 

@@ -18,7 +18,10 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ConcurrentSkipListMap;
 import org.jspecify.annotations.Nullable;
 
-/** Which hosts and groups there are. Changed by {@link CatalogMachine} on the thread that executes it; any thread may look. */
+/**
+ * Which hosts and groups there are. Changed by {@link CatalogMachine} on the thread that executes it; any thread may
+ * look.
+ */
 public final class Catalog {
 
     private final Map<Integer, HostEntry> hosts = new ConcurrentSkipListMap<>();

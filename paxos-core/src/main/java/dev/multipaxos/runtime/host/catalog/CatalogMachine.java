@@ -29,8 +29,8 @@ import java.util.Map;
 import java.util.function.Function;
 
 /**
- * The state machine of the {@link Catalog}. It says what shall be; the hosts read that, make it so, and report when it is
- * ({@code docs/internals/hosts.md}).
+ * The state machine of the {@link Catalog}. It says what shall be; the hosts read that, make it so, and report when it
+ * is ({@code docs/internals/hosts.md}).
  */
 public final class CatalogMachine implements StateMachine<CatalogCommand, Answer> {
 
@@ -98,7 +98,10 @@ public final class CatalogMachine implements StateMachine<CatalogCommand, Answer
         return "group \"" + name + "\"";
     }
 
-    /** An id has one storage for ever. Another one would found the groups of that host once more, without their promises. */
+    /**
+     * An id has one storage for ever. Another one would found the groups of that host once more, without their
+     * promises.
+     */
     private Answer onAnnounce(HostEntry host) {
         HostEntry known = catalog.host(host.id());
         if (known != null && known.storageId() != 0 && known.storageId() != host.storageId()) {
@@ -156,7 +159,10 @@ public final class CatalogMachine implements StateMachine<CatalogCommand, Answer
         return Answer.done(group.id());
     }
 
-    /** The name is free once too few members are left to choose anything: they could else go on beside a new group of that name. */
+    /**
+     * The name is free once too few members are left to choose anything: they could else go on beside a new group of
+     * that name.
+     */
     private Answer onEnded(Ended report) {
         GroupEntry group = catalog.group(report.group());
         if (group != null && group.ending()) {
@@ -195,7 +201,9 @@ public final class CatalogMachine implements StateMachine<CatalogCommand, Answer
         return Answer.done(group.id());
     }
 
-    /** A host that is to get a group anew deletes what it has at once, so the other members must be able to do without. */
+    /**
+     * A host that is to get a group anew deletes what it has at once, so the other members must be able to do without.
+     */
     private static String renewalProblem(GroupEntry group) {
         if (group.quorums().phase1() == group.founders().size()) {
             return "its other members are no majority";

@@ -12,8 +12,9 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The snapshots of one group of a host. A small one is a record of the journal, and stays in memory to be appended again. A group
- * whose snapshot was once too large for that has files from then on, under the number of its part. Thread-safe.
+ * The snapshots of one group of a host. A small one is a record of the journal, and stays in memory to be appended
+ * again. A group whose snapshot was once too large for that has files from then on, under the number of its part.
+ * Thread-safe.
  */
 public final class GroupSnapshots implements HostedSnapshots {
 

@@ -18,11 +18,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One group's part of a {@link SharedJournal}, as its node sees it. It knows all that the group has said and that touches no slot, so
- * that it can be said again while the group rests, or has stopped.
+ * One group's part of a {@link SharedJournal}, as its node sees it. It knows all that the group has said and that
+ * touches no slot, so that it can be said again while the group rests, or has stopped.
  *
- * <p>A replay tells votes and choices in their order, and the mark of the chosen prefix behind them, wherever that stands in the
- * journal. So the last record of a slot can be appended again at any time ({@link JournalSweep}).
+ * <p>A replay tells votes and choices in their order, and the mark of the chosen prefix behind them, wherever that
+ * stands in the journal. So the last record of a slot can be appended again at any time ({@link JournalSweep}).
  *
  * <p>Thread-safe.
  */
@@ -31,7 +31,10 @@ public final class GroupStorage implements DurableStorage {
     /** The node that runs on it. */
     public interface Owner {
 
-        /** The node is to take a snapshot; it runs {@code then} when it has tried, and told its storage what may go. Any thread. */
+        /**
+         * The node is to take a snapshot; it runs {@code then} when it has tried, and told its storage what may go. Any
+         * thread.
+         */
         void takeSnapshot(Runnable then);
 
         /**

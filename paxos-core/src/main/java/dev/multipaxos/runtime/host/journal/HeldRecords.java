@@ -6,7 +6,9 @@ import dev.multipaxos.spi.DurableStorage.RecordVisitor;
 import java.io.IOException;
 import java.util.ArrayList;
 
-/** The votes and choices of one group, and the damage between them, from the start of the host until the group opens. */
+/**
+ * The votes and choices of one group, and the damage between them, from the start of the host until the group opens.
+ */
 final class HeldRecords {
 
     private static final long OVERHEAD_BYTES = 80;

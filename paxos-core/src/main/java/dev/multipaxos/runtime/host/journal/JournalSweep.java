@@ -12,10 +12,10 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps the journal short. A segment can go only when every group can do without it, so a sweep visits them all: each takes a
- * snapshot if it has executed something, and says again what touches no slot. What a group still needs of the time before the last
- * sweep is appended again, be it that the group has stopped, lacks a quorum, or cannot write a snapshot. Then the storage is trimmed
- * once.
+ * Keeps the journal short. A segment can go only when every group can do without it, so a sweep visits them all: each
+ * takes a snapshot if it has executed something, and says again what touches no slot. What a group still needs of the
+ * time before the last sweep is appended again, be it that the group has stopped, lacks a quorum, or cannot write a
+ * snapshot. Then the storage is trimmed once.
  *
  * <p>Owned by the storage thread, which does a little of it between two forces.
  */

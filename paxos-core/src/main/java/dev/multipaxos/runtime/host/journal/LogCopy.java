@@ -7,8 +7,9 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Appends the log of a group again, some slots at a time, so that it holds no old segment. Of each slot only the last record is
- * repeated: whatever a crash leaves of the copy, the last word on every slot stays the same. Owned by the storage thread.
+ * Appends the log of a group again, some slots at a time, so that it holds no old segment. Of each slot only the last
+ * record is repeated: whatever a crash leaves of the copy, the last word on every slot stays the same. Owned by the
+ * storage thread.
  */
 final class LogCopy implements DurableStorage.RecordVisitor {
 

@@ -17,7 +17,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One storage for all groups of a host. Whoever asks first has everything forced that was appended, and the others find it done.
+ * One storage for all groups of a host. Whoever asks first has everything forced that was appended, and the others find
+ * it done.
  *
  * <p>Written by the host's storage thread; the rest is for any thread.
  */
@@ -46,7 +47,8 @@ public final class SharedJournal {
      * Touches nothing yet: the catalog opens the storage.
      *
      * @param storage has the journal
-     * @param memoryBytes the host's budget. A start may hold so much of the journal, and small snapshots a quarter of it
+     * @param memoryBytes the host's budget. A start may hold so much of the journal, and small snapshots a quarter of
+     *     it
      * @param throttle lets through the snapshots that are sent
      * @param wake wakes the storage thread
      */

@@ -14,8 +14,9 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the journal once at a start. The catalog executes its records at once. Those of the groups are held until the catalog has
- * said what the groups are; where that takes too much memory, the longest logs are let go, and read once more later.
+ * Reads the journal once at a start. The catalog executes its records at once. Those of the groups are held until the
+ * catalog has said what the groups are; where that takes too much memory, the longest logs are let go, and read once
+ * more later.
  */
 final class SharedReplay implements DurableStorage.RecordVisitor {
 

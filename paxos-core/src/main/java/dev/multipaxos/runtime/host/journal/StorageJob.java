@@ -11,8 +11,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The work of a host's storage thread: appends what all groups have said, forces it once, and tells each. A failure ends the thread,
- * and so stops the host.
+ * The work of a host's storage thread: appends what all groups have said, forces it once, and tells each. A failure
+ * ends the thread, and so stops the host.
  */
 public final class StorageJob implements Job {
 
