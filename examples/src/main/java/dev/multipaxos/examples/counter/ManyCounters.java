@@ -19,6 +19,10 @@ public final class ManyCounters {
     private ManyCounters() {}
 
     public static void main(String[] args) {
+        if (args.length == 0) {
+            System.err.println("usage: ManyCounters 1|2|3 [NAME...]");
+            System.exit(2);
+        }
         int id = Integer.parseInt(args[0]);
         PaxosHost host = PaxosHost.builder()
                 .member(id, Membership.of("1=127.0.0.1:7101", "2=127.0.0.1:7102", "3=127.0.0.1:7103"))

@@ -237,7 +237,8 @@ public final class ProposeCall<R> extends Call<R> implements NumberedCall {
         } else {
             fail(new PaxosException.Unavailable(
                     "the deadline passed while the command waited for a leader that takes it; it "
-                            + "was not executed and will not be (the first start of a cluster waits for its founders: "
+                            + "was not executed and will not be (a leader needs a majority of the members, and "
+                            + "the first start of a cluster of nodes waits for its founders: "
                             + "NodeStatus.membership().awaitedFounders())"));
         }
     }
