@@ -103,6 +103,7 @@ final class Checkpoints {
     void begin(Connection writer) throws SQLException {
         isLong = false;
         Connections.run(writer, "PRAGMA busy_timeout=" + READERS_MILLIS);
+        moments.reached("the writer waits for readers");
         Connections.run(writer, "PRAGMA wal_checkpoint(RESTART)");
         Connections.run(writer, "PRAGMA busy_timeout=" + Connections.BUSY_MILLIS);
     }

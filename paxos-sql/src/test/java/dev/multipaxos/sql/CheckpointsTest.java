@@ -6,19 +6,14 @@ import dev.multipaxos.sql.proto.SqlProto.Request;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.LinkedBlockingQueue;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Readers that come and go all the time keep neither log from shrinking. */
 class CheckpointsTest {
     private static final int SLOTS_MAX = 400;
-
-    private static final String QUICK =
-            "WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n LIMIT 50000) SELECT count(*) FROM n";
 
     private final List<List<Request>> log = new ArrayList<>();
 
@@ -55,35 +50,34 @@ class CheckpointsTest {
 
     @Test
     void the_log_begins_anew_though_there_is_always_a_reader(@TempDir Path directory) throws Exception {
-        LinkedBlockingQueue<Readers.Reader> open = new LinkedBlockingQueue<>();
-        Thread readers = new Thread(() -> {
-            try {
-                while (true) {
-                    try (Readers.Reader reader = open.take()) {
-                        Connections.query(reader.connection(), QUICK, List.of());
-                    }
-                }
-            } catch (InterruptedException | SQLException e) {
-                Thread.currentThread().interrupt(); // the end
+        List<Readers.Reader> open = new ArrayList<>();
+        Moments ending = moment -> {
+            if (moment.equals("the writer waits for readers")) {
+                end(open);
             }
-        });
-        try (LocalMember member = new LocalMember(directory, log)) {
+        };
+        try (LocalMember member = new LocalMember(directory, log, ending)) {
             member.migrate("1", "CREATE TABLE t(id INTEGER PRIMARY KEY, v INTEGER)");
-            readers.start();
             long before = 0;
             long now = size(directory);
             while (now > before) {
-                open.add(member.machine().reader());
-                member.transact(sql -> sql.update("REPLACE INTO t VALUES(1, zeroblob(1000000))"));
+                Readers.Reader next = member.machine().reader();
+                end(open);
+                open.add(next);
                 member.machine().checkpoint();
+                member.transact(sql -> sql.update("REPLACE INTO t VALUES(1, zeroblob(?))", 1_000_000 + log.size()));
                 before = now;
                 now = size(directory);
-                assertThat(log).hasSizeLessThan(SLOTS_MAX);
+                assertThat(member.slot()).isLessThan(SLOTS_MAX);
             }
-        } finally {
-            readers.interrupt();
-            readers.join();
+            end(open);
+            assertThat(before).as("the readers have held the log until then").isGreaterThan(64 << 20);
         }
+    }
+
+    private static void end(List<Readers.Reader> open) {
+        open.forEach(Readers.Reader::close);
+        open.clear();
     }
 
     private static long size(Path directory) throws IOException {
