@@ -73,6 +73,7 @@ final class HostLoop implements Job, Hosting.Host {
     private long diskBytes; // that wait, of all groups
     private long applyBytes;
     private DiskSpace.Level room = DiskSpace.Level.PLENTY;
+    private boolean isRoomDisputed;
 
     HostLoop(HostParts parts) {
         this.parts = parts;
@@ -166,8 +167,9 @@ final class HostLoop implements Job, Hosting.Host {
                                 < HANG_ELECTIONS * parts.timing().election().toNanos());
         isDiskWell = peers.isAble() && space.level() == DiskSpace.Level.PLENTY;
         catalog.look();
-        if (space.level() != room) {
+        if (space.level() != room || isRoomDisputed) {
             room = space.level();
+            isRoomDisputed = false;
             groups.all().forEach(HostedGroup::lookAtRoom);
         }
     }
@@ -230,6 +232,11 @@ final class HostLoop implements Job, Hosting.Host {
 
     boolean isCrowded() {
         return nowNanos - crowdedNanos < heartbeatNanos;
+    }
+
+    /** A group may have seen a shortage that came and went between two beats, and must be told of its end, too. */
+    void onRoomSeen(DiskSpace.Level seen) {
+        isRoomDisputed |= seen != room;
     }
 
     /** {@return whether the disk has room and does not hang} */

@@ -365,8 +365,10 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Te
     private void turn(Running run, HostedNode<?, ?> node, Replica replica) {
         long before = replica.top() + replica.chosenUpTo();
         run.vigil().meet();
+        DiskSpace.Level room = node.journal().writer().space().level();
+        loop.onRoomSeen(room);
         if (watchesDisk || !loop.isDiskWell() || entry.isMoving()) {
-            watchesDisk = !loop.isDiskWell() || node.journal().writer().space().level() != DiskSpace.Level.PLENTY;
+            watchesDisk = !loop.isDiskWell() || room != DiskSpace.Level.PLENTY;
             node.visit(0);
             loop.wheel().wake(place);
         } else {
@@ -426,7 +428,6 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Te
     }
 
     private boolean visit(Running run, HostedNode<?, ?> node, Replica replica) {
-
         run.vigil().meet();
         if (replica.slotOut() <= replica.chosenUpTo()) {
             node.briefTurn(loop.isCrowded()); // it hears how far its state machine is

@@ -28,6 +28,11 @@ class HostSimulationTest {
     }
 
     @Test
+    void a_group_takes_values_again_after_its_disk_was_full_only_between_two_beats() {
+        groups_get_over_the_faults_of_a_seed(771_225_222);
+    }
+
+    @Test
     void a_seed_runs_the_same_way_each_time() {
         assertThat(HostSimulation.run(FIRST).fingerprint())
                 .isEqualTo(HostSimulation.run(FIRST).fingerprint());
