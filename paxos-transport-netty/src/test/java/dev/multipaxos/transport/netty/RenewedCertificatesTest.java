@@ -118,7 +118,8 @@ class RenewedCertificatesTest extends LeakChecked {
             awaitWarning(one, "cert.pem ends in the middle of a block");
             Files.writeString(file, content);
             awaitWarning(one, "the key does not belong to the certificate");
-            renewed.files(files, new Authority("another authority"));
+            // The files change one after the other, so the renewal's key is not written before it may be used.
+            new Authority("another authority").sign(ONE).files(files, authority);
             awaitWarning(one, "others would refuse it, as the certificate of CN=of " + ONE);
             authority.sign("multipaxos://stock/node/1").files(files, authority);
             awaitWarning(one, "it is for cluster stock, and this side belongs to orders");
