@@ -30,9 +30,11 @@ record Introduction(
 
     /** {@return where it listens, once there are no problems} */
     String listensOn() {
-        if (bind != null) {
-            return bind;
-        }
+        return bind != null ? bind : address();
+    }
+
+    /** {@return where others reach it, once there are no problems} */
+    String address() {
         return joining != null
                 ? joining.address()
                 : founders().members().stream()

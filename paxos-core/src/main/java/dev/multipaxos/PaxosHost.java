@@ -35,8 +35,10 @@ public final class PaxosHost implements AutoCloseable {
     private final HostRuntime runtime;
     private final List<GroupType<?, ?, ?>> types;
     private final Duration callDeadline;
+    private final String address;
 
-    private PaxosHost(HostSettings settings) {
+    private PaxosHost(HostSettings settings, String address) {
+        this.address = address;
         this.runtime = HostRuntime.start(settings);
         this.types = settings.types();
         this.callDeadline = settings.timing().callDeadline();
@@ -195,6 +197,14 @@ public final class PaxosHost implements AutoCloseable {
     public void removeMeter(GroupType<?, ?, ?> type, NodeMeter meter) {
         check(type);
         runtime.meters(type).remove(meter);
+    }
+
+    /**
+     * {@return the {@code host:port} at which others reach this host} It is what {@link Builder#member} or
+     * {@link Builder#join} was told, whatever {@link Builder#bind} says. Also works when the host has stopped.
+     */
+    public String address() {
+        return address;
     }
 
     /** {@return the types that it was started with} */
@@ -398,7 +408,7 @@ public final class PaxosHost implements AutoCloseable {
             if (!problems.isEmpty() || storage == null || transport == null) {
                 throw new PaxosException.InvalidConfiguration(problems);
             }
-            return new PaxosHost(new HostSettings(
+            HostSettings settings = new HostSettings(
                     id,
                     self.founders(),
                     joining,
@@ -412,7 +422,8 @@ public final class PaxosHost implements AutoCloseable {
                     List.copyOf(types),
                     groupsMax,
                     listener,
-                    types.get(0).loader()));
+                    types.get(0).loader());
+            return new PaxosHost(settings, self.address());
         }
 
         private void addProblems(List<String> problems) {

@@ -29,10 +29,10 @@ final class GroupCalls implements Route {
         final Map<Integer, GroupCalls> byId = new HashMap<>();
         final Map<Long, GroupCalls> byQuestion = new HashMap<>();
         final long idleNanos;
-        private final long retryNanos;
-        private final HostLinks links;
-        private final SubmitFrames frames;
-        private long lastQuestion;
+        final long retryNanos;
+        final HostLinks links;
+        final SubmitFrames frames;
+        long lastQuestion;
 
         Shared(ClientSettings settings, HostLinks links) {
             this.idleNanos = settings.keepAliveInterval().toNanos();
@@ -53,6 +53,7 @@ final class GroupCalls implements Route {
     private final Shared shared;
     private final HostLinks links;
     private final QueryCalls<Object> queries;
+    private final NearGroupReads near;
     private CommandCalls<Object> commands;
 
     /** These came after the open question was asked, so its answer must not fail them. */
@@ -89,25 +90,40 @@ final class GroupCalls implements Route {
         this.shared = shared;
         this.links = shared.links;
         this.queries = new QueryCalls<>(this, shared.frames);
+        this.near = new NearGroupReads(name, this, shared);
         this.commands = new CommandCalls<>(this, shared.frames);
     }
 
     boolean isBusy() {
+        return needsLeader() || near.isBusy();
+    }
+
+    /** {@return whether something is open that goes to the leader, if there is one} */
+    private boolean needsLeader() {
         return renews || !fresh.isEmpty() || !commands.isEmpty() || !queries.isEmpty();
     }
 
     void add(ClientCall<Object> call, long now) {
-        if (!isBusy() && question == 0) {
+        if (!needsLeader() && question == 0) {
             heardNanos = now;
         }
         fresh.add(call);
+    }
+
+    void addNear(ClientCall<Object> read) {
+        near.queries().add(read);
     }
 
     // ---- sending
 
     /** Sends what can be sent, or asks where to. */
     void send(long now) {
-        if (question != 0 || now - notBeforeNanos < 0 || !isBusy()) {
+        sendToLeader(now);
+        near.send(now);
+    }
+
+    private void sendToLeader(long now) {
+        if (question != 0 || now - notBeforeNanos < 0 || !needsLeader()) {
             return;
         }
         if (!mindsSessions && commands.isEmpty() && commands.isSilent(now, shared.idleNanos)) {
@@ -136,9 +152,14 @@ final class GroupCalls implements Route {
     }
 
     private boolean offer(ClientMessage message) {
-        called.add(host);
+        return offer(host, message);
+    }
+
+    /** Queues a frame for the group on a host. {@return false if it cannot} */
+    boolean offer(int to, ClientMessage message) {
+        called.add(to);
         Bytes body = ClientCodec.body(message);
-        return links.offer(host, ClientCodec.routedHead(id, ClientCodec.head(message), body), body);
+        return links.offer(to, ClientCodec.routedHead(id, ClientCodec.head(message), body), body);
     }
 
     private void ask(long now) {
@@ -175,6 +196,10 @@ final class GroupCalls implements Route {
     // ---- answers
 
     void onLocated(int from, ClientMessage.Located answer) {
+        if (near.hasAsked(answer.id())) {
+            onRaced(from, answer);
+            return;
+        }
         endQuestion();
         heardNanos = System.nanoTime();
         if (answer.group() == 0) {
@@ -200,6 +225,17 @@ final class GroupCalls implements Route {
                     + hosts.stream().filter(links.connected()::contains).toList()
                     + " are reached, and does not run on host " + from);
         }
+    }
+
+    private void onRaced(int from, ClientMessage.Located answer) {
+        if (answer.presence() != Presence.RUNS || answer.group() < id) {
+            near.onAbsent(from, answer.hosts());
+            return;
+        } else if (answer.group() > id) {
+            become(answer.group());
+            host = 0;
+        }
+        near.onWon(from, answer.hosts());
     }
 
     private void onStopped(int on) {
@@ -258,9 +294,12 @@ final class GroupCalls implements Route {
                 progress();
             }
         } else if (message instanceof ClientMessage.QueryResult result) {
-            heardNanos = System.nanoTime();
-            queries.onResult(result);
+            if (!near.onResult(from, result)) { // Answers of the nearest host must not hide a silent leader.
+                heardNanos = System.nanoTime();
+                queries.onResult(result);
+            }
         } else if (message instanceof ClientMessage.NotLeader news) {
+            near.onNotLeader(from, news.id());
             onNotLeader(from, news);
         }
     }
@@ -290,6 +329,7 @@ final class GroupCalls implements Route {
     }
 
     void onDisconnected(int from) {
+        near.onDisconnected(from);
         if (called.remove(from) && (host == from || host == 0)) {
             commands.onDisconnected();
             queries.onLost();
@@ -339,6 +379,11 @@ final class GroupCalls implements Route {
         lookElsewhere("host " + tried + ": " + why);
     }
 
+    /** Calls whose deadline passes will name it. */
+    void noteTrouble(String what) {
+        trouble = what;
+    }
+
     private void lookElsewhere(String why) {
         trouble = why;
         host = 0;
@@ -351,6 +396,10 @@ final class GroupCalls implements Route {
     // ---- time
 
     void onTime(long now) {
+        near.onTime(now);
+        if (!needsLeader()) {
+            return;
+        }
         commands.onTime(now, shared.retryNanos);
         boolean isSilent = now - heardNanos > shared.retryNanos << Math.min(silences, RETRY_DOUBLINGS_MAX);
         if (isSilent && (host != 0 || question != 0)) {
@@ -375,6 +424,7 @@ final class GroupCalls implements Route {
         fresh.removeIf(ends);
         commands.removeIf(ends);
         queries.removeIf(ends);
+        near.queries().removeIf(ends);
     }
 
     // ---- the session
@@ -392,7 +442,8 @@ final class GroupCalls implements Route {
 
     /** {@return whether it was not used for long, and has ended} Then it must get no further call. */
     boolean endIfIdle(long now) {
-        if (isBusy() || now - heardNanos <= shared.idleNanos || (mindsSessions && commands.hasSession())) {
+        boolean isIdle = !isBusy() && now - heardNanos > shared.idleNanos && near.isIdle(now);
+        if (!isIdle || (mindsSessions && commands.hasSession())) {
             return false;
         }
         endQuestion();
@@ -406,6 +457,7 @@ final class GroupCalls implements Route {
         called.clear();
         commands = new CommandCalls<>(this, shared.frames);
         queries.onLost();
+        near.forgetHost();
         renews = false;
     }
 

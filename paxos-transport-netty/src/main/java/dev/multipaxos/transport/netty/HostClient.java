@@ -33,7 +33,7 @@ import org.slf4j.event.Level;
  */
 public final class HostClient implements AutoCloseable {
 
-    private record Submitted(String group, ClientCall<Object> call) {}
+    private record Submitted(String group, ClientCall<Object> call, boolean isNear) {}
 
     private final Duration callDeadline;
     private final int payloadBytesMax;
@@ -94,7 +94,7 @@ public final class HostClient implements AutoCloseable {
 
     private void handOver() {
         for (Submitted next = submitted.poll(); next != null; next = submitted.poll()) {
-            runtime.add(next.group(), next.call());
+            runtime.add(next.group(), next.call(), next.isNear());
         }
     }
 
@@ -161,7 +161,7 @@ public final class HostClient implements AutoCloseable {
          *     deadline is not positive
          */
         public CompletableFuture<R> propose(C command, Duration deadline) {
-            return submit(null, command, deadline);
+            return submit(null, false, command, deadline);
         }
 
         /**
@@ -187,11 +187,36 @@ public final class HostClient implements AutoCloseable {
          *     deadline is not positive
          */
         public CompletableFuture<R> read(Consistency consistency, C query, Duration deadline) {
-            return submit(ReadTerms.of(consistency.name(), 0, 0), query, deadline);
+            return submit(ReadTerms.of(consistency.name(), 0, 0), false, query, deadline);
+        }
+
+        /**
+         * Reads on the nearest host, with the client's deadline.
+         *
+         * @param query for {@code StateMachine.query}
+         * @return its answer; see {@link #readNearest(Object, Duration)}
+         */
+        public CompletableFuture<R> readNearest(C query) {
+            return readNearest(query, callDeadline);
+        }
+
+        /**
+         * Reads with {@link Consistency#LOCAL} on the host that answers this client soonest, of those where the group
+         * runs. It needs no leader. If that host is lost or silent, or the group has left it, the read goes to another.
+         * So an answer may be older than the one before, and than this client's own commands.
+         *
+         * @param query for {@code StateMachine.query}; it may run more than once
+         * @param deadline how long the caller waits
+         * @return as {@link #read(Consistency, Object, Duration)}
+         * @throws IllegalArgumentException if the encoded query is larger than {@link Builder#valueBytes}, or the
+         *     deadline is not positive
+         */
+        public CompletableFuture<R> readNearest(C query, Duration deadline) {
+            return submit(ReadTerms.of(Consistency.LOCAL.name(), 0, 0), true, query, deadline);
         }
 
         @SuppressWarnings("unchecked") // A call decodes its answer itself, so the loop need not know the type.
-        private CompletableFuture<R> submit(@Nullable ReadTerms terms, C command, Duration deadline) {
+        private CompletableFuture<R> submit(@Nullable ReadTerms terms, boolean isNear, C command, Duration deadline) {
             if (deadline.isNegative() || deadline.isZero()) {
                 throw new IllegalArgumentException("the deadline " + deadline + " must be positive");
             }
@@ -207,7 +232,7 @@ public final class HostClient implements AutoCloseable {
             }
             ClientCall<R> call = new ClientCall<>(
                     terms, null, 0, payload, PaxosClient.deadlineNanos(deadline), answers, room, callbacks);
-            submitted.add(new Submitted(name, (ClientCall<Object>) call));
+            submitted.add(new Submitted(name, (ClientCall<Object>) call, isNear));
             thread.wake();
             return call;
         }

@@ -48,13 +48,17 @@ final class HostClientRuntime implements ClientThread.Work, HostLinks.User {
     }
 
     /** Takes a call; {@link #flush} sends it. */
-    void add(String name, ClientCall<Object> call) {
+    void add(String name, ClientCall<Object> call, boolean isNear) {
         if (closed) {
             ClientRuntime.endClosed(call);
             return;
         }
         GroupCalls group = byName.computeIfAbsent(name, unknown -> new GroupCalls(name, shared));
-        group.add(call, System.nanoTime());
+        if (isNear) {
+            group.addNear(call);
+        } else {
+            group.add(call, System.nanoTime());
+        }
         wake(group);
     }
 

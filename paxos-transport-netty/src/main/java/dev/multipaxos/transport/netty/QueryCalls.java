@@ -82,6 +82,17 @@ final class QueryCalls<R> {
         return false;
     }
 
+    /** {@return whether one has spent half of the time that it had on its first try} */
+    boolean isHalfOver(long now) {
+        return away.values().stream()
+                .anyMatch(query -> query.tries() == 1 && now - query.sentNanos() > query.deadlineNanos - now);
+    }
+
+    /** {@return whether the answer to a frame is waited for} */
+    boolean isAway(long frame) {
+        return away.containsKey(frame);
+    }
+
     void onResult(ClientMessage.QueryResult result) {
         ClientCall<R> query = away.remove(result.id());
         if (query == null) {
