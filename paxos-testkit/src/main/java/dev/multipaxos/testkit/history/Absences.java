@@ -1,0 +1,144 @@
+package dev.multipaxos.testkit.history;
+
+import dev.multipaxos.testkit.history.Graph.Arrow;
+import dev.multipaxos.testkit.history.Graph.Type;
+import dev.multipaxos.testkit.history.KeyHistory.Seen;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.HashSet;
+import java.util.List;
+import java.util.PriorityQueue;
+import java.util.Queue;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads that found a register absent which was absent more than once. Nothing tells which time they saw, only that they do not stand
+ * between a write and the deletion after it. To try all choices would take exponential time, so an arrow is drawn only where the
+ * others leave no choice. That may miss an anomaly, and never makes one up.
+ */
+final class Absences {
+
+    private static final long STEPS_LEAST = 1_000_000;
+    private static final long PASSES_MAX = 16;
+
+    /** From one transaction to another, a register had values. */
+    record Presence(int writer, int deleter) {}
+
+    private record Absence(Seen read, List<Presence> presences) {}
+
+    private final IndexedHistory history;
+    private final List<Absence> absences = new ArrayList<>();
+    private long stepsLeft;
+
+    Absences(IndexedHistory history) {
+        this.history = history;
+    }
+
+    void add(Seen read, List<Presence> presences) {
+        absences.add(new Absence(read, presences));
+    }
+
+    /** Tries an order, and looks only at the reads that it does not explain. If the timestamps are right, there are none. */
+    void draw(Graph graph) {
+        stepsLeft = STEPS_LEAST + PASSES_MAX * graph.size();
+        boolean drawn = !absences.isEmpty();
+        while (drawn && stepsLeft > 0) {
+            int[] place = places(graph);
+            if (place == null) {
+                return;
+            }
+            stepsLeft -= graph.size();
+            drawn = false;
+            for (Absence absence : absences) {
+                Presence presence = around(absence, place);
+                drawn |= presence != null && drawIfForced(graph, place, absence.read(), presence);
+            }
+        }
+    }
+
+    private boolean drawIfForced(Graph graph, int[] place, Seen read, Presence presence) {
+        if (leads(graph, place, read.by(), presence.deleter())) {
+            graph.add(
+                    read.by(),
+                    presence.writer(),
+                    Type.READ_WRITE,
+                    (a, b) -> read.told() + ", and must come before T" + presence.deleter()
+                            + " deleted it: so also before T" + b + " wrote it");
+            return true;
+        }
+        if (leads(graph, place, presence.writer(), read.by())) {
+            graph.add(
+                    presence.deleter(),
+                    read.by(),
+                    Type.WRITE_READ,
+                    (a, b) -> read.told() + ", and must come after T" + presence.writer() + " wrote it: so also after T"
+                            + a + " deleted it");
+            return true;
+        }
+        return false;
+    }
+
+    private static @Nullable Presence around(Absence absence, int[] place) {
+        List<Presence> presences = absence.presences();
+        int reader = place[absence.read().by()];
+        int low = 0;
+        int high = presences.size();
+        while (low < high) {
+            int middle = (low + high) >>> 1;
+            if (place[presences.get(middle).writer()] < reader) {
+                low = middle + 1;
+            } else {
+                high = middle;
+            }
+        }
+        return low > 0 && reader < place[presences.get(low - 1).deleter()] ? presences.get(low - 1) : null;
+    }
+
+    private boolean leads(Graph graph, int[] place, int from, int to) {
+        Set<Integer> reached = new HashSet<>();
+        Deque<Integer> queue = new ArrayDeque<>(List.of(from));
+        while (!queue.isEmpty() && stepsLeft > 0) {
+            for (Arrow arrow = graph.firstFrom(queue.remove()); arrow != null; arrow = arrow.next) {
+                stepsLeft--;
+                if (arrow.to == to) {
+                    return true;
+                }
+                if (place[arrow.to] < place[to] && reached.add(arrow.to)) {
+                    queue.add(arrow.to);
+                }
+            }
+        }
+        return false;
+    }
+
+    /** {@return each node's place in an order that follows the arrows, and else the timestamps; null if there is a circle} */
+    private int @Nullable [] places(Graph graph) {
+        int[] waitsFor = new int[graph.nodes()];
+        for (int node = 0; node < graph.nodes(); node++) {
+            for (Arrow arrow = graph.firstFrom(node); arrow != null; arrow = arrow.next) {
+                waitsFor[arrow.to]++;
+            }
+        }
+        Queue<Integer> ready = new PriorityQueue<>((a, b) ->
+                graph.isJunction(a) || graph.isJunction(b) ? Integer.compare(b, a) : history.compareTimestamps(a, b));
+        for (int node = 0; node < graph.nodes(); node++) {
+            if (waitsFor[node] == 0) {
+                ready.add(node);
+            }
+        }
+        int[] place = new int[graph.nodes()];
+        int placed = 0;
+        while (!ready.isEmpty()) {
+            int node = ready.remove();
+            place[node] = placed++;
+            for (Arrow arrow = graph.firstFrom(node); arrow != null; arrow = arrow.next) {
+                if (--waitsFor[arrow.to] == 0) {
+                    ready.add(arrow.to);
+                }
+            }
+        }
+        return placed == graph.nodes() ? place : null;
+    }
+}

@@ -1,0 +1,156 @@
+package dev.multipaxos.testkit.history;
+
+import dev.multipaxos.testkit.history.Anomaly.Kind;
+import dev.multipaxos.testkit.history.Graph.Arrow;
+import dev.multipaxos.testkit.history.Graph.Type;
+import dev.multipaxos.testkit.history.TransactionChecker.Order;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Deque;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/** Finds the shortest circle of the gravest kind in a graph, and tells it. Whether there is one is always decided. */
+final class Circles {
+
+    private static final Set<Type> ALL = EnumSet.allOf(Type.class);
+    private static final Set<Type> WRITES = EnumSet.of(Type.WRITE_WRITE, Type.TIME, Type.ONWARD);
+    private static final Set<Type> NONE_MISSED = EnumSet.complementOf(EnumSet.of(Type.READ_WRITE));
+
+    // The shortest takes a search from each node, which is too much for a large tangle: then the best so far has to do.
+    private static final long STEPS_LEAST = 1_000_000;
+    private static final long PASSES_MAX = 8;
+
+    private final Graph graph;
+    private final int[] component;
+    private final Type opening;
+    private final Set<Type> others;
+
+    private final int[] searchedFrom; // 1 + the start of the last search that reached a node
+    private final int[] length; // in transactions, from that start
+    private final @Nullable Arrow[] reachedBy;
+    private long steps;
+
+    private Circles(Graph graph, int[] component, Type opening, Set<Type> others) {
+        this.graph = graph;
+        this.component = component;
+        this.opening = opening;
+        this.others = others;
+        this.searchedFrom = new int[graph.nodes()];
+        this.length = new int[graph.nodes()];
+        this.reachedBy = new Arrow[graph.nodes()];
+    }
+
+    static @Nullable Anomaly find(IndexedHistory history, Graph graph, Order order) {
+        int[] tangles = graph.components(ALL);
+        if (tangles == null) {
+            return null;
+        }
+        List<Arrow> circle = shortest(graph, graph.components(WRITES), Type.WRITE_WRITE, WRITES);
+        if (circle.isEmpty()) {
+            circle = shortest(graph, graph.components(NONE_MISSED), Type.WRITE_READ, NONE_MISSED);
+        }
+        if (circle.isEmpty()) {
+            circle = shortest(graph, tangles, Type.READ_WRITE, NONE_MISSED);
+        }
+        if (circle.isEmpty()) {
+            circle = shortest(graph, tangles, Type.READ_WRITE, ALL);
+        }
+        return tell(history, circle, order);
+    }
+
+    private static List<Arrow> shortest(Graph graph, int @Nullable [] component, Type opening, Set<Type> others) {
+        return component == null ? List.of() : new Circles(graph, component, opening, others).shortest();
+    }
+
+    /** Unless it wants a single missed write, the first search that takes a step finds a circle. */
+    private List<Arrow> shortest() {
+        Deque<Integer> starts = new ArrayDeque<>();
+        for (int node = 0; node < graph.nodes() && !graph.isJunction(node); node++) {
+            starts.add(node);
+        }
+        boolean[] tried = new boolean[graph.nodes()];
+        List<Arrow> best = List.of();
+        while (!starts.isEmpty() && best.size() != 2 && steps < STEPS_LEAST + PASSES_MAX * graph.size()) {
+            int start = starts.remove();
+            if (!tried[start]) {
+                tried[start] = true;
+                List<Arrow> circle = from(start, best.isEmpty() ? Integer.MAX_VALUE : best.size());
+                if (!circle.isEmpty()) {
+                    best = circle;
+                    circle.forEach(arrow -> starts.addFirst(arrow.from)); // the culprit is among them
+                }
+            }
+        }
+        return best;
+    }
+
+    /** Breadth first. A junction adds nothing to the length, and so goes to the front. */
+    private List<Arrow> from(int start, int shorterThan) {
+        Deque<Integer> queue = new ArrayDeque<>();
+        queue.add(start);
+        length[start] = 1;
+        while (!queue.isEmpty() && length[queue.element()] < shorterThan) {
+            int node = queue.remove();
+            for (Arrow arrow = graph.firstFrom(node); arrow != null; arrow = arrow.next) {
+                boolean allowed = node == start ? arrow.type == opening : others.contains(arrow.type);
+                if (!allowed || component[arrow.to] != component[start]) {
+                    continue;
+                }
+                steps++;
+                if (arrow.to == start) {
+                    return closedBy(arrow);
+                }
+                if (searchedFrom[arrow.to] != start + 1) {
+                    searchedFrom[arrow.to] = start + 1;
+                    reachedBy[arrow.to] = arrow;
+                    if (graph.isJunction(arrow.to)) {
+                        length[arrow.to] = length[node];
+                        queue.addFirst(arrow.to);
+                    } else {
+                        length[arrow.to] = length[node] + 1;
+                        queue.addLast(arrow.to);
+                    }
+                }
+            }
+        }
+        return List.of();
+    }
+
+    /** {@return the arrows of the circle that leave transactions} */
+    private List<Arrow> closedBy(Arrow last) {
+        List<Arrow> circle = new ArrayList<>();
+        Arrow arrow = last;
+        while (true) {
+            if (arrow.type != Type.ONWARD) {
+                circle.add(arrow);
+            }
+            if (arrow.from == last.to) {
+                Collections.reverse(circle);
+                return circle;
+            }
+            arrow = Objects.requireNonNull(reachedBy[arrow.from]);
+        }
+    }
+
+    private static Anomaly tell(IndexedHistory history, List<Arrow> circle, Order order) {
+        int[] involved = circle.stream().mapToInt(arrow -> arrow.from).toArray();
+        List<String> lines = new ArrayList<>();
+        for (int i = 0; i < involved.length; i++) {
+            int to = involved[(i + 1) % involved.length];
+            lines.add("T" + involved[i] + " -> T" + to + ": " + circle.get(i).reason.between(involved[i], to));
+        }
+        long missed = circle.stream().filter(arrow -> arrow.type == Type.READ_WRITE).count();
+        Kind kind;
+        if (missed > 0) {
+            kind = missed == 1 ? Kind.G_SINGLE : Kind.G2;
+        } else {
+            kind = circle.get(0).type == Type.WRITE_READ ? Kind.G1C : Kind.G0;
+        }
+        return history.anomaly(kind, order, String.join("\n  ", lines), involved);
+    }
+}

@@ -1,0 +1,79 @@
+package dev.multipaxos.testkit.history;
+
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/** All that transactions did to one key, whatever their outcome. A transaction is named by its index in the history. */
+final class KeyHistory {
+
+    /** An append, a write or a deletion. */
+    static final class Written {
+        final int by;
+        final @Nullable Object value; // null deletes
+        final @Nullable Written previous; // of the same transaction to this key
+        boolean isLast = true; // of its transaction to this key
+        int position = -1; // in the order of the key's writes, once that is known
+
+        private Written(int by, @Nullable Object value, @Nullable Written previous) {
+            this.by = by;
+            this.value = value;
+            this.previous = previous;
+        }
+    }
+
+    /** A read, and the latest write of the same transaction to this key before it. */
+    record Seen(int by, Step<?, ?> step, @Nullable Written own) {
+        String told() {
+            return "T" + by + " " + step;
+        }
+    }
+
+    final Object name;
+    final int number; // from 0, without gaps
+    final boolean isList;
+    final int firstUsedBy;
+
+    final List<Written> lastWrites = new ArrayList<>(); // one for each writer, in the order of the history
+    final List<Seen> reads = new ArrayList<>(); // in the order of the history
+    final Map<Object, Written> byValue = new HashMap<>(); // the first, where values repeat
+    final List<Written> unknownWrites = new ArrayList<>(); // by transactions of unknown outcome
+
+    KeyHistory(Object name, int number, boolean isList, int firstUsedBy) {
+        this.name = name;
+        this.number = number;
+        this.isList = isList;
+        this.firstUsedBy = firstUsedBy;
+    }
+
+    /** Steps come transaction by transaction. */
+    Written addWrite(int by, @Nullable Object value) {
+        Written previous = latestOf(by);
+        Written written = new Written(by, value, previous);
+        if (previous != null) {
+            previous.isLast = false;
+            lastWrites.remove(lastWrites.size() - 1);
+        }
+        lastWrites.add(written);
+        return written;
+    }
+
+    void addRead(int by, Step<?, ?> step) {
+        reads.add(new Seen(by, step, latestOf(by)));
+    }
+
+    private @Nullable Written latestOf(int transaction) {
+        Written latest = lastWrites.isEmpty() ? null : lastWrites.get(lastWrites.size() - 1);
+        return latest != null && latest.by == transaction ? latest : null;
+    }
+
+    /** {@return the elements or the value that a read shows} */
+    static List<?> valuesOf(Step<?, ?> step) {
+        if (step instanceof Step.ReadList<?, ?> read) {
+            return read.elements();
+        }
+        return step instanceof Step.Read<?, ?> read && read.value() != null ? List.of(read.value()) : List.of();
+    }
+}

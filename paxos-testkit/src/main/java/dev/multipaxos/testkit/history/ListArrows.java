@@ -1,0 +1,182 @@
+package dev.multipaxos.testkit.history;
+
+import dev.multipaxos.testkit.history.Anomaly.Kind;
+import dev.multipaxos.testkit.history.Graph.Type;
+import dev.multipaxos.testkit.history.KeyHistory.Seen;
+import dev.multipaxos.testkit.history.KeyHistory.Written;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/** The arrows of one list. Its longest read is the order of its appends; what no read shows comes after that, in any order. */
+final class ListArrows {
+
+    private final IndexedHistory history;
+    private final KeyHistory key;
+    private final Graph graph;
+
+    private final List<Written> order = new ArrayList<>(); // every read so far is a beginning of it
+    private @Nullable Seen longest;
+    private final List<Seen> readAll = new ArrayList<>(); // saw all of the order, and none of it is their own
+
+    ListArrows(IndexedHistory history, KeyHistory key, Graph graph) {
+        this.history = history;
+        this.key = key;
+        this.graph = graph;
+    }
+
+    /** {@return what is wrong without any circle} */
+    @Nullable
+    Anomaly draw() {
+        for (Seen read : key.reads) {
+            Anomaly anomaly = history.counts(read.by()) ? learnOrder(read) : null;
+            if (anomaly != null) {
+                return anomaly;
+            }
+        }
+        for (int i = 1; i < order.size(); i++) {
+            drawAppends(order.get(i - 1), order.get(i));
+        }
+        for (Seen read : key.reads) {
+            Anomaly anomaly = history.counts(read.by()) ? drawRead(read) : null;
+            if (anomaly != null) {
+                return anomaly;
+            }
+        }
+        drawUnread();
+        return null;
+    }
+
+    private @Nullable Anomaly learnOrder(Seen read) {
+        List<?> elements = KeyHistory.valuesOf(read.step());
+        int at = elements.size();
+        for (Written own = read.own(); own != null; own = own.previous) {
+            if (--at < 0 || !elements.get(at).equals(own.value)) {
+                return history.anomaly(
+                        Kind.OWN_WRITES, read.told() + ", which does not end with what it had appended", read.by());
+            }
+        }
+        for (int i = 0; i < elements.size(); i++) {
+            Object element = elements.get(i);
+            if (i >= order.size() || !element.equals(order.get(i).value)) {
+                Anomaly anomaly = extend(read, i, element);
+                if (anomaly != null) {
+                    return anomaly;
+                }
+            }
+        }
+        return null;
+    }
+
+    /** A read has something at an index that no read before it had there. */
+    private @Nullable Anomaly extend(Seen read, int index, Object element) {
+        Written written = key.byValue.get(element);
+        Anomaly unfounded = history.unfounded(read.by(), read.step(), element, written);
+        if (written == null || unfounded != null) {
+            return unfounded;
+        }
+        if (written.position >= 0 && written.position < index) {
+            return history.anomaly(
+                    Kind.DUPLICATE,
+                    read.told() + ", but T" + written.by + " appended " + element + " only once",
+                    written.by,
+                    read.by());
+        }
+        if (longest != null && index < order.size()) {
+            return history.anomaly(
+                    Kind.INCOMPATIBLE_ORDER,
+                    longest.told() + " and " + read.told() + ": at index " + index + " one has " + order.get(index).value
+                            + ", the other " + element,
+                    longest.by(),
+                    read.by());
+        }
+        if (written.previous != null && written.previous.position < 0) {
+            return history.anomaly(
+                    Kind.INCOMPATIBLE_ORDER,
+                    read.told() + ", but T" + written.by + " appended " + written.previous.value + " before " + element,
+                    written.by,
+                    read.by());
+        }
+        written.position = index;
+        order.add(written);
+        longest = read;
+        return null;
+    }
+
+    private @Nullable Anomaly drawRead(Seen read) {
+        int found = KeyHistory.valuesOf(read.step()).size(); // how many were there before its own
+        for (Written own = read.own(); own != null; own = own.previous) {
+            found--;
+        }
+        if (found > 0) {
+            Written last = order.get(found - 1);
+            if (last.by == read.by()) {
+                return history.anomaly(Kind.OWN_WRITES, read.told() + " before it appended " + last.value, read.by());
+            }
+            if (!last.isLast) {
+                return history.anomaly(
+                        Kind.G1B,
+                        read.told() + ", without what T" + last.by + " appended after " + last.value,
+                        last.by,
+                        read.by());
+            }
+            graph.add(last.by, read.by(), Type.WRITE_READ, (a, b) -> "T" + a + " appended " + last.value + ", and " + read.told());
+        }
+        if (found < order.size()) {
+            drawMissed(read, order.get(found));
+        } else {
+            readAll.add(read);
+        }
+        return null;
+    }
+
+    /** What took effect and is in no read comes after all that was read, and after those who read all that. */
+    private void drawUnread() {
+        Map<Integer, Written> unread = new HashMap<>();
+        for (Written written : key.lastWrites) {
+            if (written.position < 0 && history.counts(written.by)) {
+                unread.put(written.by, written);
+                if (!order.isEmpty()) {
+                    drawAppends(order.get(order.size() - 1), written);
+                }
+            }
+        }
+        if (unread.isEmpty() || readAll.isEmpty()) {
+            return;
+        }
+        int junction = graph.addJunction();
+        unread.keySet().forEach(appender -> graph.addOnward(junction, appender));
+        Written first = null;
+        for (Seen read : readAll) {
+            Written own = unread.get(read.by());
+            if (own == null) {
+                graph.add(read.by(), junction, Type.READ_WRITE, (a, b) -> missed(read, Objects.requireNonNull(unread.get(b))));
+            } else if (first == null) { // the junction would lead it back to itself
+                first = own;
+                unread.values().forEach(written -> drawMissed(read, written));
+            } else { // two missed each other, and one circle is enough
+                drawMissed(read, first);
+            }
+        }
+    }
+
+    private void drawAppends(Written earlier, Written later) {
+        graph.add(
+                earlier.by,
+                later.by,
+                Type.WRITE_WRITE,
+                (a, b) -> "T" + a + " appended " + earlier.value + " to " + key.name + " before T" + b + " appended "
+                        + later.value + (later.position < 0 ? ", which no read shows" : ""));
+    }
+
+    private void drawMissed(Seen read, Written written) {
+        graph.add(read.by(), written.by, Type.READ_WRITE, (a, b) -> missed(read, written));
+    }
+
+    private static String missed(Seen read, Written written) {
+        return read.told() + ", without the " + written.value + " that T" + written.by + " appended";
+    }
+}

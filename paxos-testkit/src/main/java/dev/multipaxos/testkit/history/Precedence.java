@@ -1,0 +1,72 @@
+package dev.multipaxos.testkit.history;
+
+import dev.multipaxos.testkit.history.TransactionChecker.Order;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Who ended before whom began. The committed transactions stand in rows by their end: all in one for real time, else one row for each
+ * client. What precedes a transaction is a beginning of its row, so one place says it all.
+ */
+final class Precedence {
+
+    private final IndexedHistory history;
+    private final boolean byClient;
+    private final List<Integer> ended = new ArrayList<>(); // row after row
+
+    Precedence(IndexedHistory history, List<Integer> counting, Order order) {
+        this.history = history;
+        this.byClient = order == Order.CLIENT;
+        if (order != Order.ANY) {
+            for (Integer t : counting) {
+                if (!history.isUnknown(t)) {
+                    ended.add(t);
+                }
+            }
+            ended.sort((a, b) -> compare(a, rowOf(b), history.get(b).end()));
+        }
+    }
+
+    int places() {
+        return ended.size();
+    }
+
+    int at(int place) {
+        return ended.get(place);
+    }
+
+    boolean beginsRow(int place) {
+        return place == 0 || rowOf(at(place - 1)) != rowOf(at(place));
+    }
+
+    /** {@return the last place of those that precede it; -1 if none does} */
+    int lastBefore(int t) {
+        int row = rowOf(t);
+        long begin = history.get(t).begin();
+        int low = 0;
+        int high = places();
+        while (low < high) {
+            int middle = (low + high) >>> 1;
+            if (compare(at(middle), row, begin) < 0) {
+                low = middle + 1;
+            } else {
+                high = middle;
+            }
+        }
+        return low > 0 && rowOf(at(low - 1)) == row ? low - 1 : -1;
+    }
+
+    String reason(int earlier, int later) {
+        return "T" + earlier + " ended at " + history.get(earlier).end() + ", before T" + later
+                + (byClient ? " of the same client" : "") + " began at " + history.get(later).begin();
+    }
+
+    private int compare(int t, int row, long time) {
+        int byRow = Integer.compare(rowOf(t), row);
+        return byRow != 0 ? byRow : Long.compare(history.get(t).end(), time);
+    }
+
+    private int rowOf(int t) {
+        return byClient ? history.get(t).client() : 0;
+    }
+}

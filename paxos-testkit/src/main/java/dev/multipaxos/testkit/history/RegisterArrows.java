@@ -1,0 +1,142 @@
+package dev.multipaxos.testkit.history;
+
+import dev.multipaxos.testkit.history.Absences.Presence;
+import dev.multipaxos.testkit.history.Anomaly.Kind;
+import dev.multipaxos.testkit.history.Graph.Type;
+import dev.multipaxos.testkit.history.KeyHistory.Seen;
+import dev.multipaxos.testkit.history.KeyHistory.Written;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/** The arrows of one register. The timestamps give the order of its writes, and a value tells which of them was read. */
+final class RegisterArrows {
+
+    private final IndexedHistory history;
+    private final KeyHistory key;
+    private final Graph graph;
+    private final Absences absences;
+
+    private final List<Written> order = new ArrayList<>(); // the last write of each transaction that counts
+    private final List<Presence> presences = new ArrayList<>(); // those that a deletion ended
+    private @Nullable Written presentSince; // the write after which it was never absent again
+    private final Map<Integer, Written> foundSince = new HashMap<>(); // for each writer that found a value, the same until then
+
+    RegisterArrows(IndexedHistory history, KeyHistory key, Graph graph, Absences absences) {
+        this.history = history;
+        this.key = key;
+        this.graph = graph;
+        this.absences = absences;
+        for (Written written : key.lastWrites) {
+            if (history.counts(written.by)) {
+                order.add(written);
+            }
+        }
+        for (Written written : order) {
+            if (order.size() > 1 && history.get(written.by).timestamp().isEmpty()) {
+                throw history.noTimestamp(written.by, "the order of the writes to " + key.name);
+            }
+        }
+        order.sort((a, b) -> history.compareTimestamps(a.by, b.by));
+    }
+
+    /** {@return what is wrong without any circle} */
+    @Nullable
+    Anomaly draw() {
+        for (int i = 0; i < order.size(); i++) {
+            Written written = order.get(i);
+            written.position = i;
+            if (i > 0) {
+                Written before = order.get(i - 1);
+                if (history.timestamp(before.by) == history.timestamp(written.by)) {
+                    return Replay.conflict(history, key, before.by, written.by);
+                }
+                graph.add(
+                        before.by,
+                        written.by,
+                        Type.WRITE_WRITE,
+                        (a, b) -> told(before) + " at a lower timestamp than " + told(written));
+            }
+            trackPresence(written);
+        }
+        boolean mayVanish = false; // then a read that finds it absent says nothing
+        for (Written unknown : key.unknownWrites) {
+            mayVanish |= history.mayHaveDeleted(unknown);
+        }
+        for (Seen read : key.reads) {
+            if (!history.counts(read.by())) {
+                continue;
+            }
+            Object value = ((Step.Read<?, ?>) read.step()).value();
+            Written own = read.own();
+            if (own != null) {
+                if (!Objects.equals(value, own.value)) {
+                    return history.anomaly(Kind.OWN_WRITES, read.told() + " after " + told(own), read.by());
+                }
+            } else if (value != null) {
+                Anomaly anomaly = drawRead(read, value);
+                if (anomaly != null) {
+                    return anomaly;
+                }
+            } else if (!mayVanish) {
+                drawAbsent(read);
+            }
+        }
+        return null;
+    }
+
+    private void trackPresence(Written written) {
+        if (presentSince == null) {
+            presentSince = written.value == null ? null : written;
+            return;
+        }
+        foundSince.put(written.by, presentSince);
+        if (written.value == null) {
+            presences.add(new Presence(presentSince.by, written.by));
+            presentSince = null;
+        }
+    }
+
+    private @Nullable Anomaly drawRead(Seen read, Object value) {
+        Written written = key.byValue.get(value);
+        Anomaly unfounded = history.unfounded(read.by(), read.step(), value, written);
+        if (written == null || unfounded != null) {
+            return unfounded;
+        }
+        if (written.by == read.by()) {
+            return history.anomaly(Kind.OWN_WRITES, read.told() + " before it wrote that", read.by());
+        }
+        if (!written.isLast) {
+            return history.anomaly(
+                    Kind.G1B, read.told() + ", which T" + written.by + " wrote and then replaced", written.by, read.by());
+        }
+        graph.add(written.by, read.by(), Type.WRITE_READ, (a, b) -> told(written) + ", and T" + b + " read that");
+        if (written.position + 1 < order.size()) {
+            drawMissed(read, order.get(written.position + 1));
+        }
+        return null;
+    }
+
+    /** It is absent at first and after each deletion. A reader that writes it, too, has its place among the writes. */
+    private void drawAbsent(Seen read) {
+        Written missed = foundSince.getOrDefault(read.by(), presentSince);
+        if (missed != null) {
+            drawMissed(read, missed);
+        }
+        if (!presences.isEmpty() && !foundSince.containsKey(read.by())) {
+            absences.add(read, presences);
+        }
+    }
+
+    private void drawMissed(Seen read, Written written) {
+        graph.add(read.by(), written.by, Type.READ_WRITE, (a, b) -> read.told() + " before " + told(written));
+    }
+
+    private String told(Written written) {
+        return "T" + written.by
+                + (written.value == null ? " deleted " + key.name : " wrote " + key.name + " = " + written.value);
+    }
+}

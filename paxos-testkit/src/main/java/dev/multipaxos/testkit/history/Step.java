@@ -1,0 +1,120 @@
+package dev.multipaxos.testkit.history;
+
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A read or a write of a {@link Transaction}. A key is a list or a register, not both; all keys start absent. Only the value of a
+ * register may be null; any other null is refused with a {@link NullPointerException}.
+ *
+ * @param <K> keys, compared by value
+ * @param <V> elements of lists and values of registers, compared by value
+ */
+public sealed interface Step<K, V> {
+
+    /** {@return what is read or written} */
+    K key();
+
+    /** {@return the step that adds an element to the end of a list} */
+    static <K, V> Step<K, V> append(K key, V element) {
+        return new Append<>(key, element);
+    }
+
+    /** {@return the step that read a whole list, which is copied; an absent key is the empty list} */
+    static <K, V> Step<K, V> readList(K key, List<V> elements) {
+        return new ReadList<>(key, elements);
+    }
+
+    /** {@return the step that writes a register; null deletes it} */
+    static <K, V> Step<K, V> write(K key, @Nullable V value) {
+        return new Write<>(key, value);
+    }
+
+    /** {@return the step that read a register; null if it was absent} */
+    static <K, V> Step<K, V> read(K key, @Nullable V value) {
+        return new Read<>(key, value);
+    }
+
+    /**
+     * Adds to the end of a list.
+     *
+     * @param key the list
+     * @param element what is added
+     * @param <K> keys
+     * @param <V> elements
+     */
+    record Append<K, V>(K key, V element) implements Step<K, V> {
+        /** Refuses null. */
+        public Append {
+            Objects.requireNonNull(key, "key");
+            Objects.requireNonNull(element, "element");
+        }
+
+        @Override
+        public String toString() {
+            return "append " + element + " to " + key;
+        }
+    }
+
+    /**
+     * Read a whole list.
+     *
+     * @param key the list
+     * @param elements what it held; none if it was absent
+     * @param <K> keys
+     * @param <V> elements
+     */
+    record ReadList<K, V>(K key, List<V> elements) implements Step<K, V> {
+        /** Refuses null, and copies the elements. */
+        public ReadList {
+            Objects.requireNonNull(key, "key");
+            elements = List.copyOf(Objects.requireNonNull(elements, "elements; an absent key is the empty list"));
+        }
+
+        @Override
+        public String toString() {
+            return "read " + key + " = " + Anomaly.shown(elements);
+        }
+    }
+
+    /**
+     * Writes or deletes a register.
+     *
+     * @param key the register
+     * @param value what it holds afterwards; null deletes it
+     * @param <K> keys
+     * @param <V> values
+     */
+    record Write<K, V>(K key, @Nullable V value) implements Step<K, V> {
+        /** Refuses a key that is null. */
+        public Write {
+            Objects.requireNonNull(key, "key");
+        }
+
+        @Override
+        public String toString() {
+            return value == null ? "delete " + key : "write " + key + " = " + value;
+        }
+    }
+
+    /**
+     * Read a register.
+     *
+     * @param key the register
+     * @param value what it held; null if it was absent
+     * @param <K> keys
+     * @param <V> values
+     */
+    record Read<K, V>(K key, @Nullable V value) implements Step<K, V> {
+        /** Refuses a key that is null. */
+        public Read {
+            Objects.requireNonNull(key, "key");
+        }
+
+        @Override
+        public String toString() {
+            return "read " + key + " = " + (value == null ? "absent" : value);
+        }
+    }
+}
