@@ -35,6 +35,7 @@
     <module>paxos-core</module>
     <module>paxos-storage</module>
     <module>paxos-transport-netty</module>
+    <module>paxos-ranges</module>
     <module>paxos-testkit</module>
     <module>paxos-micrometer</module>
     <module>paxos-live</module>
@@ -130,6 +131,11 @@
       <dependency>
         <groupId>dev.multipaxos</groupId>
         <artifactId>paxos-sql</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.multipaxos</groupId>
+        <artifactId>paxos-ranges</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
@@ -497,7 +503,7 @@
           <doclint>none</doclint>
           <detectJavaApiLink>false</detectJavaApiLink>
           <quiet>true</quiet>
-          <excludePackageNames>dev.multipaxos.session:dev.multipaxos.wire:dev.multipaxos.wire.*:dev.multipaxos.runtime:dev.multipaxos.runtime.*</excludePackageNames>
+          <excludePackageNames>dev.multipaxos.session:dev.multipaxos.wire:dev.multipaxos.wire.*:dev.multipaxos.runtime:dev.multipaxos.runtime.*:dev.multipaxos.ranges.*</excludePackageNames>
         </configuration>
         <executions>
           <execution>

@@ -66,6 +66,11 @@
         <artifactId>paxos-sql</artifactId>
         <version>${project.version}</version>
       </dependency>
+      <dependency>
+        <groupId>dev.multipaxos</groupId>
+        <artifactId>paxos-ranges</artifactId>
+        <version>${project.version}</version>
+      </dependency>
     </dependencies>
   </dependencyManagement>
 

@@ -1,0 +1,120 @@
+package dev.multipaxos.ranges;
+
+import dev.multipaxos.Consistency;
+import dev.multipaxos.PaxosException;
+import dev.multipaxos.ranges.client.Caller;
+import dev.multipaxos.ranges.client.Groups;
+import dev.multipaxos.ranges.machine.RangeMachine;
+import dev.multipaxos.ranges.proto.RangesProto.Answer;
+import dev.multipaxos.ranges.proto.RangesProto.Interval;
+import dev.multipaxos.ranges.proto.RangesProto.Request;
+import dev.multipaxos.ranges.wire.GroupNames;
+import dev.multipaxos.ranges.wire.Messages;
+import dev.multipaxos.transport.netty.HostClient;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+
+/** The groups of real hosts, and the time and chance of this process. Thread-safe. */
+final class HostGroups implements Groups, AutoCloseable {
+
+    static final Duration DEADLINE = Duration.ofSeconds(10);
+
+    private final HostClient hosts;
+    private final ScheduledThreadPoolExecutor timer = new ScheduledThreadPoolExecutor(1, work -> {
+        Thread thread = new Thread(work, "paxos-ranges-timer");
+        thread.setDaemon(true);
+        return thread;
+    });
+    private final Set<CompletableFuture<Void>> sleeping = ConcurrentHashMap.newKeySet();
+
+    /** Processes that start in the same instant must not name their transactions alike. */
+    private final SplittableRandom random = new SplittableRandom(new SecureRandom().nextLong());
+
+    HostGroups(HostClient hosts) {
+        this.hosts = hosts;
+    }
+
+    /** A clock without a bound adds nothing to that of the hosts, and is left out. */
+    Caller caller(IntervalClock clock, Duration deadline) {
+        return new Caller(this, clock.isBounded() ? () -> reading(clock) : null, deadline);
+    }
+
+    static Interval reading(IntervalClock clock) {
+        IntervalClock.Interval now = clock.now();
+        return Interval.newBuilder()
+                .setEarliest(RangeMachine.micros(now.earliest()))
+                .setLatest(RangeMachine.micros(now.latest().plusNanos(999)))
+                .setBounded(clock.isBounded())
+                .build();
+    }
+
+    private HostClient.Group<Request, Answer> group(int group) {
+        return hosts.group(GroupNames.of(group), Messages.REQUESTS, Messages.ANSWERS);
+    }
+
+    @Override
+    public CompletableFuture<Answer> propose(int group, Request command) {
+        return group(group).propose(command);
+    }
+
+    @Override
+    public CompletableFuture<Answer> read(int group, Reach reach, Request query) {
+        return switch (reach) {
+            case LINEARIZABLE -> group(group).read(Consistency.LINEARIZABLE, query);
+            case LEADER -> group(group).read(Consistency.LOCAL, query);
+            case NEAREST -> group(group).readNearest(query);
+        };
+    }
+
+    @Override
+    @SuppressWarnings("CollectionUndefinedEquality") // A future is equal to itself alone, as is wanted.
+    public CompletableFuture<Void> sleep(long nanos) {
+        CompletableFuture<Void> slept = new CompletableFuture<>();
+        sleeping.add(slept);
+        try {
+            var unused = timer.schedule(() -> slept.complete(null), nanos, TimeUnit.NANOSECONDS);
+        } catch (RejectedExecutionException e) {
+            slept.completeExceptionally(closed());
+        }
+        return slept.whenComplete((nothing, failure) -> sleeping.remove(slept));
+    }
+
+    /** Runs a task again and again until this is closed. */
+    void repeat(Runnable task, Duration pause) {
+        var unused = timer.scheduleWithFixedDelay(task, 0, pause.toNanos(), TimeUnit.NANOSECONDS);
+    }
+
+    @Override
+    public long nanoTime() {
+        return System.nanoTime();
+    }
+
+    @Override
+    public synchronized long random() {
+        return random.nextLong();
+    }
+
+    void checkOpen() {
+        if (timer.isShutdown()) {
+            throw closed();
+        }
+    }
+
+    private static PaxosException closed() {
+        return new PaxosException.NodeStopped("this client of ranges is closed", null, false);
+    }
+
+    @Override
+    public void close() {
+        timer.shutdownNow();
+        hosts.close();
+        sleeping.forEach(slept -> slept.completeExceptionally(closed()));
+    }
+}

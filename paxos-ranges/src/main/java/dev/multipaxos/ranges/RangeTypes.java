@@ -1,0 +1,68 @@
+package dev.multipaxos.ranges;
+
+import dev.multipaxos.GroupStatus;
+import dev.multipaxos.GroupType;
+import dev.multipaxos.PaxosHost;
+import dev.multipaxos.ranges.machine.DirectoryMachine;
+import dev.multipaxos.ranges.machine.RangeMachine;
+import dev.multipaxos.ranges.proto.RangesProto.Answer;
+import dev.multipaxos.ranges.proto.RangesProto.Request;
+import dev.multipaxos.ranges.upkeep.Hosting;
+import dev.multipaxos.ranges.wire.GroupNames;
+import dev.multipaxos.ranges.wire.Messages;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/** The two types of groups of one server, and how upkeep reaches them on its host. Thread-safe. */
+final class RangeTypes {
+
+    final GroupType<DirectoryMachine, Request, Answer> directory;
+    final GroupType<RangeMachine, Request, Answer> ranges;
+    private final int replicas; // 0 leaves it to the host
+
+    /** State machines are made while the host starts, before it is known here. */
+    private volatile @Nullable PaxosHost started;
+
+    RangeTypes(IntervalClock clock, int replicas) {
+        this.replicas = replicas;
+        this.directory = GroupType.of(
+                GroupNames.DIRECTORY_TYPE,
+                name -> new DirectoryMachine(() -> HostGroups.reading(clock)),
+                Messages.REQUESTS,
+                Messages.ANSWERS);
+        this.ranges = GroupType.of(
+                GroupNames.RANGE_TYPE,
+                name -> new RangeMachine(name, () -> status(name)),
+                Messages.REQUESTS,
+                Messages.ANSWERS);
+    }
+
+    private Optional<GroupStatus> status(String name) {
+        PaxosHost host = started;
+        return host == null ? Optional.empty() : host.group(ranges, name).status();
+    }
+
+    Hosting on(PaxosHost host) {
+        started = host;
+        return new Hosting() {
+            @Override
+            public List<Led> led() {
+                return Hosting.led(host.status().host(), host.groups());
+            }
+
+            @Override
+            public CompletableFuture<?> create(int group) {
+                GroupType<?, Request, Answer> type = group == GroupNames.DIRECTORY ? directory : ranges;
+                String name = GroupNames.of(group);
+                return replicas == 0 ? host.create(type, name) : host.create(type, name, replicas);
+            }
+
+            @Override
+            public CompletableFuture<?> remove(int range) {
+                return host.remove(GroupNames.of(range));
+            }
+        };
+    }
+}

@@ -1,0 +1,65 @@
+package dev.multipaxos.ranges;
+
+import com.google.protobuf.ByteString;
+import dev.multipaxos.ranges.client.Work;
+import java.util.Optional;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One attempt of {@link Ranges#transact}. Its writes stay in this process until the function returns, and its own reads
+ * see them. A scan sees those that were made before it began, and may or may not see later ones.
+ */
+public final class Transaction extends View {
+
+    private final Work work;
+
+    Transaction(Ranges ranges, Work work) {
+        super(ranges, work);
+        this.work = work;
+    }
+
+    <T extends @Nullable Object> T run(Function<? super Transaction, ? extends T> function) {
+        try {
+            return function.apply(this);
+        } finally {
+            end();
+        }
+    }
+
+    @Override
+    public <K, V> Optional<V> get(Table<K, V> table, K key) {
+        checkUsable();
+        ByteString bytes = table.of(ranges).key(key);
+        return ranges.await(() -> work.get(bytes, table.cache), false).map(table::decodeValue);
+    }
+
+    /**
+     * Writes a key.
+     *
+     * @param table its table
+     * @param key the key
+     * @param value its value, which is encoded at once
+     * @param <K> keys
+     * @param <V> values
+     * @throws IllegalArgumentException if the key is longer than {@link Ranges#KEY_BYTES_MAX}, the value longer than
+     *     {@link Ranges#VALUE_BYTES_MAX}, or the transaction gets larger than 1,000,000 bytes
+     */
+    public <K, V> void put(Table<K, V> table, K key, V value) {
+        checkUsable();
+        work.put(table.of(ranges).key(key), table.value(value), table.cache);
+    }
+
+    /**
+     * Deletes a key. If it has no value, that stays so.
+     *
+     * @param table its table
+     * @param key the key
+     * @param <K> keys
+     * @throws IllegalArgumentException as {@link #put}
+     */
+    public <K> void delete(Table<K, ?> table, K key) {
+        checkUsable();
+        work.put(table.of(ranges).key(key), null, table.cache);
+    }
+}

@@ -1,0 +1,157 @@
+package dev.multipaxos.ranges;
+
+import dev.multipaxos.ranges.client.Page;
+import dev.multipaxos.ranges.client.Source;
+import dev.multipaxos.ranges.proto.RangesProto.Version;
+import dev.multipaxos.ranges.wire.Span;
+import java.util.Collections;
+import java.util.Iterator;
+import java.util.Optional;
+import java.util.Spliterator;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import java.util.stream.StreamSupport;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads tables within {@link Ranges#view} or {@link Ranges#transact}. It and its streams are for the thread that runs
+ * the function, and end when that returns; used otherwise they throw {@link IllegalStateException}. Other failures are
+ * those of {@link Ranges}.
+ */
+public sealed class View permits Transaction {
+
+    // A scan that ends early should have read little, and a long one should need few calls.
+    private static final int FIRST_PAGE = 16;
+    private static final int PAGE_MAX = 4_096;
+
+    final Ranges ranges;
+    private final Source source;
+    private final Thread owner = Thread.currentThread();
+    private boolean hasEnded;
+
+    View(Ranges ranges, Source source) {
+        this.ranges = ranges;
+        this.source = source;
+    }
+
+    /**
+     * Reads a key.
+     *
+     * @param table its table
+     * @param key the key
+     * @param <K> keys
+     * @param <V> values
+     * @return its value; empty if it has none
+     * @throws IllegalArgumentException if the key is longer than {@link Ranges#KEY_BYTES_MAX}
+     */
+    public <K, V> Optional<V> get(Table<K, V> table, K key) {
+        return read(Span.of(table.of(ranges).key(key)), 1).value().map(table::decodeValue);
+    }
+
+    /**
+     * Reads a whole table.
+     *
+     * @param table the table
+     * @param <K> keys
+     * @param <V> values
+     * @return its entries in the order of the keys' bytes, which are fetched page by page as they are taken
+     */
+    public <K, V> Stream<Table.Entry<K, V>> scan(Table<K, V> table) {
+        return stream(table, table.span);
+    }
+
+    /**
+     * Reads a table from a key on.
+     *
+     * @param table the table
+     * @param from the lowest key that may be read
+     * @param <K> keys
+     * @param <V> values
+     * @return as {@link #scan(Table)}
+     */
+    public <K, V> Stream<Table.Entry<K, V>> scan(Table<K, V> table, K from) {
+        return stream(table, table.span.from(table.key(from)));
+    }
+
+    /**
+     * Reads a part of a table.
+     *
+     * @param table the table
+     * @param from the lowest key that may be read
+     * @param to the lowest key that is not read any more
+     * @param <K> keys
+     * @param <V> values
+     * @return as {@link #scan(Table)}
+     * @throws IllegalArgumentException if {@code from} is above {@code to}
+     */
+    public <K, V> Stream<Table.Entry<K, V>> scan(Table<K, V> table, K from, K to) {
+        Span keys = new Span(table.key(from), table.key(to));
+        if (Span.compare(keys.start(), keys.end()) > 0) {
+            throw new IllegalArgumentException("a scan of " + table + " cannot go from " + from + " to " + to
+                    + ": keys are ordered by their unsigned bytes, so negative numbers come last");
+        }
+        return stream(table, keys);
+    }
+
+    private <K, V> Stream<Table.Entry<K, V>> stream(Table<K, V> table, Span keys) {
+        checkUsable();
+        return StreamSupport.stream(new Pages(keys), false).map(table.of(ranges)::decode);
+    }
+
+    private Page read(Span keys, int limit) {
+        checkUsable();
+        return ranges.await(() -> source.read(keys, limit), false);
+    }
+
+    void checkUsable() {
+        if (!Thread.currentThread().equals(owner) || hasEnded) {
+            throw new IllegalStateException("a view or transaction, and its streams, can be used only while its"
+                    + " function runs, and by that thread: collect what a scan finds before returning");
+        }
+    }
+
+    void end() {
+        hasEnded = true;
+    }
+
+    /** The versions of a span. It never splits, so no other thread reads. */
+    private final class Pages implements Spliterator<Version> {
+        private Span rest;
+        private Iterator<Version> page = Collections.emptyIterator();
+        private int limit = FIRST_PAGE;
+
+        Pages(Span keys) {
+            rest = keys;
+        }
+
+        @Override
+        public boolean tryAdvance(Consumer<? super Version> taker) {
+            while (!page.hasNext()) {
+                if (rest.isEmpty()) {
+                    return false;
+                }
+                Page next = read(rest, limit);
+                rest = rest.from(next.keys().end());
+                page = next.versions().iterator();
+                limit = Math.min(4 * limit, PAGE_MAX);
+            }
+            taker.accept(page.next());
+            return true;
+        }
+
+        @Override
+        public @Nullable Spliterator<Version> trySplit() {
+            return null;
+        }
+
+        @Override
+        public long estimateSize() {
+            return Long.MAX_VALUE;
+        }
+
+        @Override
+        public int characteristics() {
+            return ORDERED | NONNULL;
+        }
+    }
+}

@@ -1,0 +1,93 @@
+package dev.multipaxos.ranges.client;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+import static java.util.concurrent.CompletableFuture.failedFuture;
+
+import com.google.protobuf.ByteString;
+import dev.multipaxos.PaxosException;
+import dev.multipaxos.ranges.proto.RangesProto.Border;
+import dev.multipaxos.ranges.proto.RangesProto.Measure;
+import dev.multipaxos.ranges.proto.RangesProto.Request;
+import dev.multipaxos.ranges.proto.RangesProto.Route;
+import dev.multipaxos.ranges.proto.RangesProto.Status;
+import dev.multipaxos.ranges.proto.RangesProto.Summary;
+import dev.multipaxos.ranges.wire.GroupNames;
+import dev.multipaxos.ranges.wire.Span;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/** What operators ask: which ranges there are, and that borders between them come or go. Thread-safe. */
+public final class Borders {
+
+    /** A range, and what it says of itself; the summary is null if it does not answer. */
+    public record Described(Route route, @Nullable Summary summary) {}
+
+    private static final long POLL_NANOS = 50_000_000;
+
+    private final Caller caller;
+
+    public Borders(Caller caller) {
+        this.caller = caller;
+    }
+
+    /** {@return all ranges in the order of their keys} */
+    public CompletableFuture<List<Described>> describe() {
+        return describe(ByteString.EMPTY, new ArrayList<>());
+    }
+
+    private CompletableFuture<List<Described>> describe(ByteString from, List<Described> found) {
+        return caller.read(
+                        GroupNames.DIRECTORY,
+                        Groups.Reach.LEADER,
+                        Request.newBuilder().setLookup(from))
+                .thenCompose(page -> Futures.all(
+                        page.getRoutesList().stream().map(this::describe).toList()))
+                .thenCompose(page -> {
+                    found.addAll(page);
+                    ByteString end =
+                            Span.of(page.get(page.size() - 1).route().getKeys()).end();
+                    return end.equals(Span.ALL.end()) ? completedFuture(found) : describe(end, found);
+                });
+    }
+
+    private CompletableFuture<Described> describe(Route route) {
+        return caller.read(
+                        route.getRange(),
+                        Groups.Reach.LEADER,
+                        Request.newBuilder().setDescribe(Measure.NOTHING))
+                .handle((answer, failure) ->
+                        new Described(route, failure == null && answer.hasSummary() ? answer.getSummary() : null));
+    }
+
+    /** {@return ends when a range begins at the key, and goes on doing so} */
+    public CompletableFuture<Void> split(ByteString key, Duration deadline) {
+        return change(Request.newBuilder().setSplit(border(key)), key, new Patience(caller.groups, deadline));
+    }
+
+    /** {@return ends when no range begins at the key} */
+    public CompletableFuture<Void> merge(ByteString key, Duration deadline) {
+        return change(Request.newBuilder().setMerge(border(key)), key, new Patience(caller.groups, deadline));
+    }
+
+    private static Border border(ByteString key) {
+        return Border.newBuilder().setKey(key).build();
+    }
+
+    /** The directory begins a transfer, says that one is under way, or says that the border is as it is wanted. */
+    private CompletableFuture<Void> change(Request.Builder command, ByteString key, Patience patience) {
+        return caller.propose(GroupNames.DIRECTORY, command).thenCompose(answer -> {
+            if (answer.getStatus() == Status.DONE) {
+                return Futures.done();
+            } else if (patience.isOver()) {
+                return failedFuture(new PaxosException.OutcomeUnknown("the range of " + Span.show(key)
+                        + " is still in a split or merge after "
+                        + patience.passed().toSeconds()
+                        + " s. That goes on by itself, once both ranges have a majority; the hosts' logs say more"));
+            }
+            return caller.groups.sleep(POLL_NANOS).thenCompose(slept -> change(command, key, patience));
+        });
+    }
+}

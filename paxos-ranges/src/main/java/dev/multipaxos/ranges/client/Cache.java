@@ -1,0 +1,179 @@
+package dev.multipaxos.ranges.client;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import com.google.protobuf.ByteString;
+import dev.multipaxos.ranges.proto.RangesProto.Answer;
+import dev.multipaxos.ranges.proto.RangesProto.Relied;
+import dev.multipaxos.ranges.proto.RangesProto.Request;
+import dev.multipaxos.ranges.proto.RangesProto.Status;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Values that a client remembers. Each range is asked what has changed when its values are used and half of their age
+ * has passed, so a cache that nobody uses sends nothing. Thread-safe.
+ */
+public final class Cache {
+
+    private static final int OVERHEAD_BYTES = 300;
+
+    /** The values of one range. All fields are guarded by the cache. */
+    private static final class Section {
+        final SharedCall<Void> asking = new SharedCall<>();
+
+        /** The values have no change that was acknowledged before this, and none at or below {@code since}. */
+        long confirmedNanos;
+
+        boolean isConfirmed;
+        long since;
+
+        /** It counts the times that values were dropped. One that was being read meanwhile may be stale. */
+        long drops;
+
+        /** Entries of another generation are dropped. */
+        long generation;
+    }
+
+    private record Entry(Page page, Section section, long generation, long bytes) {}
+
+    private final RangeClient client;
+    private final long ageNanos;
+    private final long bytesMax;
+
+    // These are guarded by this. The entry that was used longest ago is the first.
+    private final Map<Routes.Place, Section> sections = new HashMap<>();
+    private final Map<ByteString, Entry> entries = new LinkedHashMap<>(16, 0.75f, true);
+    private long bytes;
+
+    public Cache(RangeClient client, Duration maxAge, long bytesMax) {
+        this.client = client;
+        this.ageNanos = TimeUnit.NANOSECONDS.convert(maxAge);
+        this.bytesMax = bytesMax;
+    }
+
+    /** {@return a key with all that was acknowledged more than the age before this call} */
+    public CompletableFuture<Page> get(ByteString key) {
+        return get(key, client.caller.groups.nanoTime(), client.caller.patience());
+    }
+
+    private CompletableFuture<Page> get(ByteString key, long calledNanos, Patience patience) {
+        return client.routes.find(key).thenCompose(place -> {
+            Section section = section(place);
+            long age = age(section, calledNanos);
+            if (age > ageNanos / 2) {
+                CompletableFuture<Void> asked = section.asking.join(() -> askForChanges(place, section, patience));
+                if (age > ageNanos || age == Long.MAX_VALUE) {
+                    return asked.thenCompose(answered -> get(key, calledNanos, patience));
+                }
+                Futures.leave(asked);
+            }
+            Page known = known(key, section);
+            if (known != null) {
+                return completedFuture(known);
+            }
+            long drops = drops(section);
+            return client.get(key).thenApply(page -> keep(key, page, section, drops));
+        });
+    }
+
+    /** The age counts from when the question was sent. */
+    private CompletableFuture<Void> askForChanges(Routes.Place place, Section section, Patience patience) {
+        long askedNanos = client.caller.groups.nanoTime();
+        Relied.Builder cached =
+                Relied.newBuilder().setKeys(place.keys().toKeys()).setSince(since(section));
+        return client.caller
+                .read(
+                        place.range(),
+                        Groups.Reach.LINEARIZABLE,
+                        Request.newBuilder().setChanges(cached))
+                .thenCompose(answer -> {
+                    if (answer.getStatus() == Status.MOVED) {
+                        abandon(place);
+                        return client.getPast(place.range(), place.keys(), answer, patience);
+                    }
+                    confirm(section, answer, askedNanos);
+                    return Futures.done();
+                });
+    }
+
+    private synchronized Section section(Routes.Place place) {
+        Section section = sections.get(place);
+        if (section == null) {
+            sections.keySet().removeIf(other -> other.keys().overlaps(place.keys()));
+            section = new Section();
+            sections.put(place, section);
+        }
+        return section;
+    }
+
+    private synchronized void abandon(Routes.Place place) {
+        sections.remove(place);
+    }
+
+    private synchronized long age(Section section, long nanos) {
+        return section.isConfirmed ? nanos - section.confirmedNanos : Long.MAX_VALUE;
+    }
+
+    private synchronized long since(Section section) {
+        return section.since;
+    }
+
+    private synchronized long drops(Section section) {
+        return section.drops;
+    }
+
+    private synchronized void confirm(Section section, Answer changes, long askedNanos) {
+        if (changes.getStatus() != Status.OK) {
+            section.generation++;
+        }
+        changes.getKeysList().forEach(this::remove);
+        section.drops++;
+        section.since = changes.getTimestamp();
+        section.confirmedNanos = askedNanos;
+        section.isConfirmed = true;
+    }
+
+    private synchronized @Nullable Page known(ByteString key, Section section) {
+        Entry entry = entries.get(key);
+        return entry != null && entry.section().equals(section) && entry.generation() == section.generation
+                ? entry.page()
+                : null;
+    }
+
+    private synchronized Page keep(ByteString key, Page page, Section section, long drops) {
+        if (section.drops == drops) {
+            remove(key);
+            long size = 3L * key.size() + page.value().orElse(ByteString.EMPTY).size() + OVERHEAD_BYTES;
+            entries.put(key, new Entry(page, section, section.generation, size));
+            bytes += size;
+            while (bytes > bytesMax) {
+                remove(entries.keySet().iterator().next());
+            }
+        }
+        return page;
+    }
+
+    /** Drops a key that this client has written, or has found stale. */
+    void forget(ByteString key) {
+        Routes.Place place = client.routes.known(key);
+        synchronized (this) {
+            remove(key);
+            Section section = place == null ? null : sections.get(place);
+            (section == null ? sections.values() : List.of(section)).forEach(one -> one.drops++);
+        }
+    }
+
+    private synchronized void remove(ByteString key) {
+        Entry entry = entries.remove(key);
+        if (entry != null) {
+            bytes -= entry.bytes();
+        }
+    }
+}

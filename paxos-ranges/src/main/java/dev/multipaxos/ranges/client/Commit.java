@@ -1,0 +1,204 @@
+package dev.multipaxos.ranges.client;
+
+import static java.util.Objects.requireNonNull;
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import com.google.protobuf.ByteString;
+import dev.multipaxos.PaxosException;
+import dev.multipaxos.ranges.proto.RangesProto.Answer;
+import dev.multipaxos.ranges.proto.RangesProto.Decide;
+import dev.multipaxos.ranges.proto.RangesProto.Decision;
+import dev.multipaxos.ranges.proto.RangesProto.Part;
+import dev.multipaxos.ranges.proto.RangesProto.Prepare;
+import dev.multipaxos.ranges.proto.RangesProto.Relied;
+import dev.multipaxos.ranges.proto.RangesProto.Request;
+import dev.multipaxos.ranges.proto.RangesProto.Status;
+import dev.multipaxos.ranges.proto.RangesProto.Version;
+import dev.multipaxos.ranges.wire.Span;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import org.jspecify.annotations.Nullable;
+
+/** One attempt to commit: by one entry in one range, in two phases over several, or by queries if it only has read. */
+final class Commit {
+
+    /** What a range has said: for all of them if it is OK, or else the first that has refused. */
+    record Outcome(int range, Answer answer) {}
+
+    private static final Outcome UNCHANGED = new Outcome(0, Answer.getDefaultInstance());
+
+    private final RangeClient client;
+    private final Caller caller;
+    private final int preferred;
+    private final Map<Integer, Part.Builder> parts = new LinkedHashMap<>();
+
+    /** The preferred range is the coordinator, if it takes part. */
+    Commit(RangeClient client, int preferred) {
+        this.client = client;
+        this.caller = client.caller;
+        this.preferred = preferred;
+    }
+
+    CompletableFuture<Outcome> run(List<Page> reads, Collection<Version> writes) {
+        ByteString unknown = divide(reads, writes);
+        if (unknown != null) {
+            return client.routes.find(unknown).thenCompose(found -> run(reads, writes));
+        }
+        if (writes.isEmpty()) {
+            return check();
+        }
+        int coordinator = parts.containsKey(preferred)
+                ? preferred
+                : parts.keySet().iterator().next();
+        Part own = requireNonNull(parts.remove(coordinator)).build();
+        return caller.stamp()
+                .thenCompose(time -> parts.isEmpty()
+                        ? propose(
+                                coordinator, Request.newBuilder().setTime(time).setCommit(own))
+                        : inTwoPhases(coordinator, own, time));
+    }
+
+    /** Gives each range its part. {@return a key whose range is not known; null if all are} */
+    private @Nullable ByteString divide(List<Page> reads, Collection<Version> writes) {
+        parts.clear();
+        for (Version write : writes) {
+            Routes.Place place = client.routes.known(write.getKey());
+            if (place == null) {
+                return write.getKey();
+            }
+            part(place).addWrites(write);
+        }
+        for (Page read : reads) {
+            for (Span rest = read.keys(); !rest.isEmpty(); ) {
+                Routes.Place place = client.routes.known(rest.start());
+                if (place == null) {
+                    return rest.start();
+                }
+                part(place)
+                        .addReads(Relied.newBuilder()
+                                .setKeys(rest.below(place.keys().end()).toKeys())
+                                .setSince(read.timestamp()));
+                rest = rest.from(place.keys().end());
+            }
+        }
+        return null;
+    }
+
+    private Part.Builder part(Routes.Place place) {
+        return parts.computeIfAbsent(place.range(), range -> Part.newBuilder());
+    }
+
+    /** All that was read is still so after the last read, and so it was so together then (R10). */
+    private CompletableFuture<Outcome> check() {
+        List<CompletableFuture<Outcome>> checks = new ArrayList<>();
+        parts.forEach((range, part) -> checks.add(caller.read(
+                        range, Groups.Reach.LINEARIZABLE, Request.newBuilder().setCheck(part))
+                .thenApply(answer -> outcome(range, answer))));
+        return Futures.all(checks).thenApply(outcomes -> refusal(outcomes).orElse(UNCHANGED));
+    }
+
+    private CompletableFuture<Outcome> inTwoPhases(int coordinator, Part own, long time) {
+        long transaction = caller.groups.random();
+        List<Integer> participants = List.copyOf(parts.keySet());
+        List<CompletableFuture<Outcome>> prepares = new ArrayList<>();
+        parts.forEach((range, part) -> prepares.add(propose(
+                range,
+                Request.newBuilder()
+                        .setTime(time)
+                        .setPrepare(Prepare.newBuilder()
+                                .setTransaction(transaction)
+                                .setCoordinator(coordinator)
+                                .setPart(part)))));
+        return Futures.all(prepares)
+                .exceptionally(failure -> {
+                    client.finishLater(client.settlement.abort(participants, transaction));
+                    return notCommitted(failure);
+                })
+                .thenCompose(prepared -> {
+                    Optional<Outcome> refusal = refusal(prepared);
+                    if (refusal.isPresent()) {
+                        return abort(prepared, transaction).thenApply(aborted -> refusal.get());
+                    }
+                    long end = prepared.stream()
+                            .mapToLong(one -> one.answer().getHolder().getEnd())
+                            .min()
+                            .orElseThrow();
+                    Decide decide = Decide.newBuilder()
+                            .setTransaction(transaction)
+                            .setEnd(end)
+                            .addAllParticipants(participants)
+                            .setPart(own)
+                            .build();
+                    return decide(coordinator, decide, time, prepared);
+                });
+    }
+
+    /**
+     * The command brings the highest clock that was heard, and with it all prepared timestamps (R3). If its answer is
+     * lost, nobody is asked: a commit that was finished and forgotten looks like an abort (R6).
+     */
+    private CompletableFuture<Outcome> decide(int coordinator, Decide decide, long time, List<Outcome> prepared) {
+        return propose(coordinator, Request.newBuilder().setTime(time).setDecide(decide))
+                .whenComplete((decided, failure) -> {
+                    if (failure != null
+                            && Futures.cause(failure) instanceof PaxosException known
+                            && !known.mayHaveBeenApplied()) {
+                        client.finishLater(abort(prepared, decide.getTransaction()));
+                    }
+                })
+                .thenCompose(decided -> {
+                    if (decided.answer().getStatus() != Status.OK) {
+                        return abort(prepared, decide.getTransaction()).thenApply(aborted -> decided);
+                    }
+                    Decision commit = Decision.newBuilder()
+                            .setTransaction(decide.getTransaction())
+                            .setTimestamp(decided.answer().getTimestamp())
+                            .addAllParticipants(decide.getParticipantsList())
+                            .build();
+                    client.finishLater(client.settlement.complete(coordinator, commit));
+                    return completedFuture(decided);
+                });
+    }
+
+    /** The next attempt would meet this one, so it waits until the keys are free. */
+    private CompletableFuture<Void> abort(List<Outcome> prepared, long transaction) {
+        List<Integer> holding = prepared.stream()
+                .filter(one -> one.answer().getStatus() == Status.OK)
+                .map(Outcome::range)
+                .toList();
+        return client.settlement.abort(holding, transaction).exceptionally(Commit::notCommitted);
+    }
+
+    private CompletableFuture<Outcome> propose(int range, Request.Builder command) {
+        return caller.propose(range, command).thenApply(answer -> outcome(range, answer));
+    }
+
+    private Outcome outcome(int range, Answer answer) {
+        if (answer.getStatus() == Status.MOVED) {
+            client.routes.forget(range);
+        }
+        return new Outcome(range, answer);
+    }
+
+    private static Optional<Outcome> refusal(List<Outcome> outcomes) {
+        return outcomes.stream()
+                .filter(one -> one.answer().getStatus() != Status.OK)
+                .findFirst();
+    }
+
+    /** Fails so that the caller knows that nothing was written, whatever has become of a command that commits nothing. */
+    static <T> T notCommitted(Throwable failure) {
+        Throwable cause = Futures.cause(failure);
+        if (cause instanceof PaxosException known && known.mayHaveBeenApplied()) {
+            throw new PaxosException.Unavailable(
+                    "nothing was written, as a range did not answer: " + known.getMessage());
+        }
+        throw new CompletionException(cause);
+    }
+}

@@ -1,0 +1,54 @@
+package dev.multipaxos.ranges.client;
+
+import static java.util.concurrent.CompletableFuture.failedFuture;
+
+import dev.multipaxos.PaxosException;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+
+/** How long one operation goes on trying, and its pauses in between. It is used by one step at a time. */
+public final class Patience {
+
+    private static final long PAUSE_NANOS_MIN = 500_000;
+    private static final int DOUBLINGS_MAX = 8;
+
+    private final Groups groups;
+    private final Duration deadline;
+    private final long begunNanos;
+    private int pauses;
+
+    Patience(Groups groups, Duration deadline) {
+        this.groups = groups;
+        this.deadline = deadline;
+        this.begunNanos = groups.nanoTime();
+    }
+
+    /** {@return how often it has paused} */
+    public int pauses() {
+        return pauses;
+    }
+
+    Duration passed() {
+        return Duration.ofNanos(groups.nanoTime() - begunNanos);
+    }
+
+    boolean isOver() {
+        return passed().compareTo(deadline) >= 0;
+    }
+
+    /** Pauses for a random time that grows, so that those who are in each other's way part. */
+    CompletableFuture<Void> pause() {
+        return groups.sleep(Math.floorMod(groups.random(), PAUSE_NANOS_MIN << Math.min(pauses++, DOUBLINGS_MAX)));
+    }
+
+    /** Pauses, or fails with {@link PaxosException.Unavailable} when it is over. */
+    public CompletableFuture<Void> pause(Supplier<String> why) {
+        return isOver() ? failedFuture(new PaxosException.Unavailable(giveUp(why.get()))) : pause();
+    }
+
+    String giveUp(String why) {
+        return "gave up after " + deadline.toMillis() + " ms (Ranges.Builder.deadline) and " + (pauses + 1)
+                + " attempts: " + why;
+    }
+}

@@ -1,0 +1,79 @@
+package dev.multipaxos.ranges.client;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import com.google.protobuf.ByteString;
+import dev.multipaxos.ranges.proto.RangesProto.Answer;
+import dev.multipaxos.ranges.proto.RangesProto.Request;
+import dev.multipaxos.ranges.proto.RangesProto.Route;
+import dev.multipaxos.ranges.wire.GroupNames;
+import dev.multipaxos.ranges.wire.Span;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/** A client's copy of the directory. What is stale in it costs a message, since ranges refuse. Thread-safe. */
+final class Routes {
+
+    /** A range as it was when the directory was asked. */
+    record Place(int range, Span keys) {}
+
+    private final Caller caller;
+    private final SharedCall<Void> lookup = new SharedCall<>();
+
+    // These are guarded by this.
+    private final NavigableMap<ByteString, Place> byStart = new TreeMap<>(Span.ORDER);
+    private boolean isInDoubt;
+
+    Routes(Caller caller) {
+        this.caller = caller;
+    }
+
+    /** {@return where a key is; null if that is not known} */
+    synchronized @Nullable Place known(ByteString key) {
+        Map.Entry<ByteString, Place> below = byStart.floorEntry(key);
+        return below != null && below.getValue().keys().contains(key) ? below.getValue() : null;
+    }
+
+    CompletableFuture<Place> find(ByteString key) {
+        Place place = known(key);
+        return place != null
+                ? completedFuture(place)
+                : lookup.join(() -> lookUp(key)).thenCompose(learned -> find(key));
+    }
+
+    /** A range has said that keys are not its own. */
+    synchronized void forget(int range) {
+        byStart.values().removeIf(place -> place.range() == range);
+        isInDoubt = true;
+    }
+
+    /** Without a doubt any member of the directory will do, so a new client needs no majority of it. */
+    private CompletableFuture<Void> lookUp(ByteString key) {
+        return caller.read(
+                        GroupNames.DIRECTORY,
+                        takeDoubt() ? Groups.Reach.LINEARIZABLE : Groups.Reach.LEADER,
+                        Request.newBuilder().setLookup(key))
+                .thenAccept(this::learn);
+    }
+
+    private synchronized boolean takeDoubt() {
+        boolean was = isInDoubt;
+        isInDoubt = false;
+        return was;
+    }
+
+    private synchronized void learn(Answer page) {
+        for (Route route : page.getRoutesList()) {
+            Span keys = Span.of(route.getKeys());
+            Place overlapping = known(keys.start());
+            if (overlapping != null) {
+                byStart.remove(overlapping.keys().start());
+            }
+            byStart.subMap(keys.start(), keys.end()).clear();
+            byStart.put(keys.start(), new Place(route.getRange(), keys));
+        }
+    }
+}

@@ -1,0 +1,108 @@
+package dev.multipaxos.ranges.client;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+import static java.util.concurrent.CompletableFuture.failedFuture;
+
+import dev.multipaxos.ranges.RangesException;
+import dev.multipaxos.ranges.proto.RangesProto.Answer;
+import dev.multipaxos.ranges.proto.RangesProto.Read;
+import dev.multipaxos.ranges.proto.RangesProto.Request;
+import dev.multipaxos.ranges.proto.RangesProto.Status;
+import dev.multipaxos.ranges.wire.Span;
+import java.util.concurrent.CompletableFuture;
+
+/** A view: reads all ranges at one timestamp, which its first read chooses. It is used by one step at a time. */
+public final class Sight implements Source {
+
+    /** An older view would have too little of the minute for which versions are kept. */
+    private static final long AGE_MICROS_MAX = 30_000_000;
+
+    private final RangeClient client;
+    private final long ageMicros; // 0 if it must be fresh
+
+    // Until the timestamp is fixed, at is what is wanted, and floor is what is needed.
+    private boolean isFixed;
+    private long at;
+    private long floor;
+
+    private long newest;
+
+    Sight(RangeClient client, long ageMicros) {
+        this.client = client;
+        this.ageMicros = Math.min(ageMicros, AGE_MICROS_MAX);
+    }
+
+    /** {@return its timestamp; 0 until something was read} */
+    public long timestamp() {
+        return isFixed ? at : 0;
+    }
+
+    @Override
+    public CompletableFuture<Page> read(Span keys, int limit) {
+        Groups.Reach reach = ageMicros == 0 ? Groups.Reach.LEADER : Groups.Reach.NEAREST;
+        Patience patience = client.caller.patience();
+        return isFixed
+                ? read(keys, limit, reach, patience)
+                : client.caller.time.now().thenCompose(now -> {
+                    long seen = client.caller.seen();
+                    at = Math.max(now.getLatest(), seen) - ageMicros;
+                    floor = now.getBounded() ? at : seen - ageMicros;
+                    return read(keys, limit, reach, patience);
+                });
+    }
+
+    private CompletableFuture<Page> read(Span keys, int limit, Groups.Reach reach, Patience patience) {
+        return client.routes.find(keys.start()).thenCompose(place -> {
+            Span asked = keys.below(place.keys().end());
+            Read.Builder read = Read.newBuilder()
+                    .setKeys(asked.toKeys())
+                    .setLimit(limit)
+                    .setAt(Math.max(at, 1))
+                    .setOrLater(!isFixed);
+            return client.caller
+                    .read(place.range(), reach, Request.newBuilder().setRead(read))
+                    .thenCompose(answer -> answer.getStatus() == Status.OK
+                            ? completedFuture(take(Page.of(asked, answer)))
+                            : getPast(place.range(), asked, answer, patience)
+                                    .thenCompose(past -> read(keys, limit, Groups.Reach.LINEARIZABLE, patience)));
+        });
+    }
+
+    private Page take(Page page) {
+        isFixed = true;
+        at = page.timestamp();
+        floor = at;
+        newest = Math.max(newest, page.newest());
+        return page;
+    }
+
+    private CompletableFuture<Void> getPast(int range, Span keys, Answer answer, Patience patience) {
+        return switch (answer.getStatus()) {
+            case BEHIND -> client.hear(range).thenCompose(heard -> onHeard(range, heard, patience));
+            case FORGOTTEN ->
+                failedFuture(new RangesException.TooOld("the view is of " + Time.show(at) + ", and range " + range
+                        + " is at " + Time.show(answer.getClock())
+                        + ". Versions are kept for 60 s: read less in one view, and go on in the next"));
+            default -> client.getPast(range, keys, answer, patience);
+        };
+    }
+
+    /** A guess at the time gives way to the range's own. */
+    private CompletableFuture<Void> onHeard(int range, Answer heard, Patience patience) {
+        if (heard.getStatus() == Status.AHEAD) {
+            return patience.isOver() ? failedFuture(Caller.ahead(range, heard, patience)) : patience.pause();
+        } else if (heard.getStatus() == Status.OK) {
+            at = Math.max(floor, Math.min(at, heard.getClock()));
+        }
+        return at <= heard.getClock() && !patience.isOver()
+                ? Futures.done()
+                : patience.pause(() -> "the clock of range " + range + " does not reach " + Time.show(at));
+    }
+
+    /** {@return ends when what it has seen may be told: every later view will see it, too} */
+    public CompletableFuture<Void> end() {
+        return ageMicros == 0 && newest > 0
+                ? client.caller.time.awaitPast(newest, client.caller.patience())
+                : Futures.done();
+    }
+}

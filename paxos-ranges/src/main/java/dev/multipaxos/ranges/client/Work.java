@@ -1,0 +1,217 @@
+package dev.multipaxos.ranges.client;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+import static java.util.concurrent.CompletableFuture.failedFuture;
+
+import com.google.protobuf.ByteString;
+import dev.multipaxos.PaxosException;
+import dev.multipaxos.ranges.RangesException;
+import dev.multipaxos.ranges.proto.RangesProto.Answer;
+import dev.multipaxos.ranges.proto.RangesProto.Status;
+import dev.multipaxos.ranges.proto.RangesProto.Version;
+import dev.multipaxos.ranges.wire.Span;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A transaction through all its attempts: what the present one has read and wants to write. Nothing is held anywhere
+ * before {@link #commit}. It is used by one step at a time.
+ */
+public final class Work implements Source {
+
+    /** With this a part fits into a command of 1 MiB. */
+    public static final int BYTES_MAX = 1_000_000;
+
+    public static final int SCANNED_MAX = 10_000;
+
+    /** A read or write takes at most so much in a command besides its keys and value. */
+    private static final int OVERHEAD_BYTES = 24;
+
+    /** A read behind a held write is mostly in vain, so it waits for the write a few times. */
+    private static final int WAITS_MAX = 4;
+
+    private final RangeClient client;
+    private final Patience patience;
+
+    private final List<Page> reads = new ArrayList<>();
+    private final Map<ByteString, Page> readsByKey = new HashMap<>();
+    private final NavigableMap<ByteString, Version> writes = new TreeMap<>(Span.ORDER);
+    private final Map<Cache, List<ByteString>> cached = new LinkedHashMap<>();
+    private long bytes;
+    private int scanned;
+
+    /** The range that has refused last decides next time, since it then holds nothing. */
+    private int contended;
+
+    private long timestamp;
+
+    Work(RangeClient client) {
+        this.client = client;
+        this.patience = client.caller.patience();
+    }
+
+    /** {@return the timestamp of its commit; 0 before that, or if it has written nothing} */
+    public long timestamp() {
+        return timestamp;
+    }
+
+    /** Reads one key; the first attempt takes it from a cache, if there is one. */
+    public CompletableFuture<Optional<ByteString>> get(ByteString key, @Nullable Cache cache) {
+        Version written = writes.get(key);
+        Page before = readsByKey.get(key);
+        if (written != null) {
+            return completedFuture(written.hasValue() ? Optional.of(written.getValue()) : Optional.empty());
+        } else if (before != null) {
+            return completedFuture(before.value());
+        }
+        CompletableFuture<Page> read =
+                cache != null && patience.pauses() == 0 ? cache.get(key) : fetch(Span.of(key), 1);
+        note(key, cache);
+        return read.thenApply(page -> {
+            relyOn(page);
+            readsByKey.put(key, page);
+            return page.value();
+        });
+    }
+
+    /** The page has the transaction's own writes in it. */
+    @Override
+    public CompletableFuture<Page> read(Span keys, int limit) {
+        return fetch(keys, Math.min(limit, SCANNED_MAX + 1 - scanned)).thenApply(page -> {
+            if (scanned + page.versions().size() > SCANNED_MAX) {
+                throw new IllegalArgumentException("a transaction scans at most " + SCANNED_MAX
+                        + " keys. Read more in a view, or change them in several transactions");
+            }
+            scanned += page.versions().size();
+            relyOn(page);
+            Map<ByteString, Version> merged = new TreeMap<>(Span.ORDER);
+            page.versions().forEach(version -> merged.put(version.getKey(), version));
+            merged.putAll(writes.subMap(page.keys().start(), page.keys().end()));
+            List<Version> present =
+                    merged.values().stream().filter(Version::hasValue).toList();
+            return new Page(page.keys(), present, page.timestamp(), page.newest());
+        });
+    }
+
+    /** What is read is certified later, so the first attempt spares the leader its round. */
+    private CompletableFuture<Page> fetch(Span keys, int limit) {
+        Groups.Reach reach = patience.pauses() == 0 ? Groups.Reach.LEADER : Groups.Reach.LINEARIZABLE;
+        return client.newest(keys, limit, reach, WAITS_MAX, client.caller.patience());
+    }
+
+    private void relyOn(Page page) {
+        grow(page.keys().toKeys().getSerializedSize() + OVERHEAD_BYTES);
+        reads.add(new Page(page.keys(), List.of(), page.timestamp(), page.newest()));
+    }
+
+    /**
+     * Writes a key.
+     *
+     * @param value null deletes it
+     * @param cache is to forget the key; null if there is none
+     */
+    public void put(ByteString key, @Nullable ByteString value, @Nullable Cache cache) {
+        Version.Builder write = Version.newBuilder().setKey(key);
+        Version version = value == null ? write.build() : write.setValue(value).build();
+        Version before = writes.get(key);
+        grow(version.getSerializedSize() + (before == null ? OVERHEAD_BYTES : -before.getSerializedSize()));
+        writes.put(key, version);
+        note(key, cache);
+    }
+
+    private void note(ByteString key, @Nullable Cache cache) {
+        if (cache != null) {
+            cached.computeIfAbsent(cache, any -> new ArrayList<>()).add(key);
+        }
+    }
+
+    private void grow(long more) {
+        if (bytes + more > BYTES_MAX) {
+            throw new IllegalArgumentException("a transaction has at most " + BYTES_MAX + " bytes, and this one has "
+                    + (bytes + more) + " so far: the values that it writes, and each key that it reads or writes with "
+                    + OVERHEAD_BYTES + " more. Divide it into several");
+        }
+        bytes += more;
+    }
+
+    /** Drops the writes, so that {@link #commit} only tells whether what was read fits together. */
+    public void discardWrites() {
+        writes.clear();
+    }
+
+    /**
+     * Commits the attempt.
+     *
+     * @return true if it is committed; false if it is not, and the next attempt is to begin now
+     */
+    public CompletableFuture<Boolean> commit() {
+        return new Commit(client, contended)
+                .run(reads, writes.values())
+                .whenComplete((outcome, failure) ->
+                        forgetCached(outcome != null && outcome.answer().getStatus() == Status.OK))
+                .thenCompose(outcome -> outcome.answer().getStatus() == Status.OK
+                        ? acknowledge(outcome.answer().getTimestamp()).thenApply(past -> true)
+                        : prepareAnother(outcome.range(), outcome.answer()).thenApply(paused -> false));
+    }
+
+    private void forgetCached(boolean isCommitted) {
+        cached.forEach((cache, keys) -> keys.stream()
+                .filter(key -> !isCommitted || writes.containsKey(key))
+                .forEach(cache::forget));
+    }
+
+    private CompletableFuture<Void> acknowledge(long committedAt) {
+        timestamp = committedAt;
+        long newest = reads.stream().mapToLong(Page::newest).reduce(committedAt, Math::max);
+        if (newest == 0) {
+            return Futures.done();
+        }
+        return client.caller.time.awaitPast(newest, client.caller.patience()).exceptionally(failure -> {
+            Throwable cause = Futures.cause(failure);
+            throw committedAt == 0
+                    ? new CompletionException(cause)
+                    : new PaxosException.OutcomeUnknown(
+                            "the transaction is committed, but views may not see it yet: " + cause.getMessage());
+        });
+    }
+
+    private CompletableFuture<Void> prepareAnother(int range, Answer refusal) {
+        reads.clear();
+        readsByKey.clear();
+        writes.clear();
+        cached.clear();
+        bytes = 0;
+        scanned = 0;
+        contended = range;
+        if (patience.isOver()) {
+            return failedFuture(giveUp(range, refusal));
+        }
+        if (refusal.hasHolder()) {
+            Futures.leave(client.settlement.onHindered(range, refusal.getHolder(), patience));
+        }
+        return patience.pause();
+    }
+
+    private RuntimeException giveUp(int range, Answer refusal) {
+        return switch (refusal.getStatus()) {
+            case CHANGED, HELD ->
+                new RangesException.Conflict(patience.giveUp("other transactions were in the way, last at "
+                        + Span.show(refusal.getKeys(0)) + " in range " + range
+                        + ". Nothing was written. Make the transaction shorter, or only read in a view"));
+            case AHEAD -> Caller.ahead(range, refusal, patience);
+            case MOVED -> new PaxosException.Unavailable(patience.giveUp(RangeClient.moved(range, "a key of it")));
+            default ->
+                new PaxosException.Unavailable(
+                        patience.giveUp("the ranges of the transaction took more than 2 s to commit it together"));
+        };
+    }
+}

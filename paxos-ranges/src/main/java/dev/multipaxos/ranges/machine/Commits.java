@@ -1,0 +1,151 @@
+package dev.multipaxos.ranges.machine;
+
+import com.google.protobuf.ByteString;
+import dev.multipaxos.ranges.proto.RangesProto.Answer;
+import dev.multipaxos.ranges.proto.RangesProto.Decide;
+import dev.multipaxos.ranges.proto.RangesProto.Decision;
+import dev.multipaxos.ranges.proto.RangesProto.Held;
+import dev.multipaxos.ranges.proto.RangesProto.Holder;
+import dev.multipaxos.ranges.proto.RangesProto.Part;
+import dev.multipaxos.ranges.proto.RangesProto.Prepare;
+import dev.multipaxos.ranges.proto.RangesProto.Relied;
+import dev.multipaxos.ranges.proto.RangesProto.Status;
+import dev.multipaxos.ranges.proto.RangesProto.Version;
+import dev.multipaxos.ranges.wire.Messages;
+import dev.multipaxos.ranges.wire.Span;
+import org.jspecify.annotations.Nullable;
+
+/** How a range certifies and writes transactions. R1 to R10 are the rules of {@code docs/internals/ranges.md}. */
+final class Commits {
+
+    /** A prepared transaction can commit for so long (R4). */
+    private static final long PREPARED_MICROS = 2_000_000;
+
+    private Commits() {}
+
+    /** The whole transaction lies in this range. */
+    static Answer.Builder commit(RangeState state, Part part) {
+        Answer.Builder refusal = certify(state, part);
+        return refusal != null ? refusal : write(state, part);
+    }
+
+    private static Answer.Builder write(RangeState state, Part part) {
+        state.write(part, ++state.clock);
+        return Messages.answer(Status.OK).setTimestamp(state.clock);
+    }
+
+    static Answer.Builder prepare(RangeState state, Prepare prepare) {
+        if (state.holds.has(prepare.getTransaction())) {
+            return Messages.invalid("transaction " + prepare.getTransaction() + " is prepared already");
+        }
+        Answer.Builder refusal = certify(state, prepare.getPart());
+        if (refusal != null) {
+            return refusal;
+        }
+        long timestamp = ++state.clock;
+        Holder holder = Holder.newBuilder()
+                .setTransaction(prepare.getTransaction())
+                .setCoordinator(prepare.getCoordinator())
+                .setEnd(timestamp + PREPARED_MICROS)
+                .build();
+        state.holds.add(Held.newBuilder()
+                .setHolder(holder)
+                .setTimestamp(timestamp)
+                .setPart(prepare.getPart())
+                .build());
+        return Messages.answer(Status.OK).setTimestamp(timestamp).setHolder(holder);
+    }
+
+    /** This entry is the commit. The clock has heard all prepared timestamps (R3). */
+    static Answer.Builder decide(RangeState state, Decide decide) {
+        if (state.clock > decide.getEnd()) {
+            return Messages.answer(Status.LATE); // Somebody may have been told that it is aborted (R4).
+        }
+        Answer.Builder answer = commit(state, decide.getPart());
+        if (answer.getStatus() == Status.OK) {
+            state.decided.put(
+                    decide.getTransaction(),
+                    Decision.newBuilder()
+                            .setTransaction(decide.getTransaction())
+                            .setTimestamp(answer.getTimestamp())
+                            .addAllParticipants(decide.getParticipantsList())
+                            .build());
+        }
+        return answer;
+    }
+
+    static Answer.Builder finish(RangeState state, Decision decision) {
+        Held held = state.holds.remove(decision.getTransaction());
+        if (held != null && decision.getTimestamp() > 0) {
+            state.hear(decision.getTimestamp()); // Who takes the keys next must get a higher timestamp (R3).
+            state.write(held.getPart(), decision.getTimestamp());
+        }
+        return Messages.answer(Status.OK);
+    }
+
+    static Answer.Builder forget(RangeState state, long transaction) {
+        state.decided.remove(transaction);
+        return Messages.answer(Status.OK);
+    }
+
+    /** An abort needs no note, since the clock never goes back (R4). */
+    static Answer.Builder ask(RangeState state, Holder holder) {
+        Decision decision = state.decided.get(holder.getTransaction());
+        if (decision != null) {
+            return Messages.answer(Status.OK).setTimestamp(decision.getTimestamp());
+        }
+        return Messages.answer(state.clock > holder.getEnd() ? Status.LATE : Status.UNDECIDED);
+    }
+
+    /** A transaction that has written nothing needs no entry (R10). */
+    static Answer.Builder check(RangeState state, Part part) {
+        Answer.Builder refusal = certify(state, part);
+        return refusal != null ? refusal : Messages.answer(Status.OK);
+    }
+
+    /** {@return why a part cannot commit now; null if it can} */
+    private static Answer.@Nullable Builder certify(RangeState state, Part part) {
+        for (Relied read : part.getReadsList()) {
+            Span keys = Span.of(read.getKeys());
+            if (!state.span.contains(keys)) {
+                return Messages.answer(Status.MOVED);
+            }
+            ByteString changed = changed(state, keys, read.getSince());
+            if (changed != null) {
+                return Messages.answer(Status.CHANGED).addKeys(changed);
+            }
+            Held writer = state.holds.writer(keys);
+            if (writer != null) {
+                return held(keys.start(), writer);
+            }
+        }
+        for (Version write : part.getWritesList()) {
+            ByteString key = write.getKey();
+            if (!state.span.contains(key)) {
+                return Messages.answer(Status.MOVED);
+            }
+            Held writer = state.holds.writer(key);
+            Held other = writer != null ? writer : state.holds.reader(key); // A held read counts, too (R2).
+            if (other != null) {
+                return held(key, other);
+            }
+        }
+        return null;
+    }
+
+    /** {@return a key that may have a version above {@code since}; null if none has (R1)} */
+    private static @Nullable ByteString changed(RangeState state, Span keys, long since) {
+        Version newest = state.versions.first(keys);
+        if (since < state.versions.deletionsAbove() && (newest == null || !keys.isOneKey())) {
+            return keys.start(); // A deletion may have been collected since.
+        }
+        while (newest != null && newest.getTimestamp() <= since) {
+            newest = state.versions.next(keys, newest);
+        }
+        return newest == null ? null : newest.getKey();
+    }
+
+    private static Answer.Builder held(ByteString key, Held by) {
+        return Messages.answer(Status.HELD).addKeys(key).setHolder(by.getHolder());
+    }
+}

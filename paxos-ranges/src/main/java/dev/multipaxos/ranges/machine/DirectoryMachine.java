@@ -1,0 +1,216 @@
+package dev.multipaxos.ranges.machine;
+
+import static java.util.Objects.requireNonNull;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.CodedInputStream;
+import dev.multipaxos.Snapshot;
+import dev.multipaxos.StateMachine;
+import dev.multipaxos.ranges.proto.RangesProto.Answer;
+import dev.multipaxos.ranges.proto.RangesProto.Border;
+import dev.multipaxos.ranges.proto.RangesProto.DirectoryHead;
+import dev.multipaxos.ranges.proto.RangesProto.Interval;
+import dev.multipaxos.ranges.proto.RangesProto.Request;
+import dev.multipaxos.ranges.proto.RangesProto.Route;
+import dev.multipaxos.ranges.proto.RangesProto.Status;
+import dev.multipaxos.ranges.proto.RangesProto.Transfer;
+import dev.multipaxos.ranges.wire.GroupNames;
+import dev.multipaxos.ranges.wire.Messages;
+import dev.multipaxos.ranges.wire.Span;
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.TreeMap;
+import java.util.function.Supplier;
+
+/**
+ * The state machine of the directory: which range has which keys, and the transfers that are under way. A range takes
+ * part in one transfer at a time.
+ */
+public final class DirectoryMachine implements StateMachine<Request, Answer> {
+
+    private static final int RANGES_MAX = 100_000;
+
+    /** An answer has so many routes or transfers at most, which is 1 MiB with the longest keys. */
+    private static final int PAGE = 128;
+
+    private final Supplier<Interval> clock;
+
+    /** By their starts; together they cover all keys. */
+    private final NavigableMap<ByteString, Route> routes = new TreeMap<>(Span.ORDER);
+
+    private final Map<Long, Transfer> transfers = new TreeMap<>();
+    private int lastRange = GroupNames.FIRST;
+    private long lastTransfer;
+
+    /**
+     * Makes a directory with one range.
+     *
+     * @param clock this host's, which is lent to clients; no command depends on it
+     */
+    public DirectoryMachine(Supplier<Interval> clock) {
+        this.clock = clock;
+        put(Span.ALL, GroupNames.FIRST, false);
+    }
+
+    @Override
+    public Answer apply(Context at, Request command) {
+        Answer.Builder answer = switch (command.getKindCase()) {
+            case SPLIT -> split(command.getSplit());
+            case MERGE -> merge(command.getMerge());
+            case SWITCH -> onSwitch(command.getSwitch());
+            case END -> onEnd(command.getEnd());
+            default -> Messages.invalid(command.getKindCase() + " is no command of the directory");
+        };
+        return answer.build();
+    }
+
+    private Answer.Builder split(Border border) {
+        Route route = route(border.getKey());
+        Span keys = Span.of(route.getKeys());
+        boolean byHand = border.getRange() == 0;
+        if (!keys.contains(border.getKey()) || (!byHand && border.getRange() != route.getRange())) {
+            return Messages.answer(Status.MOVED);
+        }
+        if (isTransferring(route.getRange())) {
+            return Messages.answer(Status.HELD);
+        }
+        if (keys.start().equals(border.getKey())) {
+            put(keys, route.getRange(), byHand || route.getPinned());
+            return Messages.answer(Status.DONE);
+        }
+        if (routes.size() + transfers.size() >= RANGES_MAX) {
+            return Messages.invalid("there are " + RANGES_MAX + " ranges, and there cannot be more: merge some first");
+        }
+        return begin(route, ++lastRange, keys.from(border.getKey()), byHand);
+    }
+
+    private Answer.Builder merge(Border border) {
+        Route route = route(border.getKey());
+        Map.Entry<ByteString, Route> below = routes.lowerEntry(border.getKey());
+        if (isTransferring(route.getRange())) {
+            return Messages.answer(Status.HELD);
+        }
+        boolean mayGo = border.getRange() == 0 || (border.getRange() == route.getRange() && !route.getPinned());
+        if (below == null || !routes.containsKey(border.getKey()) || !mayGo) {
+            return Messages.answer(Status.DONE);
+        }
+        int neighbour = below.getValue().getRange();
+        return isTransferring(neighbour)
+                ? Messages.answer(Status.HELD)
+                : begin(route, neighbour, Span.of(route.getKeys()), false);
+    }
+
+    private Answer.Builder begin(Route from, int to, Span keys, boolean pinned) {
+        Transfer transfer = Transfer.newBuilder()
+                .setId(++lastTransfer)
+                .setFrom(from.getRange())
+                .setTo(to)
+                .setKeys(keys.toKeys())
+                .setPinned(pinned)
+                .build();
+        transfers.put(transfer.getId(), transfer);
+        return Messages.answer(Status.OK).addTransfers(transfer);
+    }
+
+    /** The receiver has the keys. */
+    private Answer.Builder onSwitch(long id) {
+        Transfer transfer = transfers.get(id);
+        if (transfer == null || transfer.getSwitched()) {
+            return Messages.answer(Status.DONE);
+        }
+        transfers.put(id, transfer.toBuilder().setSwitched(true).build());
+        Span keys = Span.of(transfer.getKeys());
+        boolean isMerge = routes.remove(keys.start()) != null;
+        Route below = route(keys.start());
+        ByteString start = below.getKeys().getStart();
+        put(new Span(start, isMerge ? keys.end() : keys.start()), below.getRange(), below.getPinned());
+        if (!isMerge) {
+            put(keys, transfer.getTo(), transfer.getPinned());
+        }
+        return Messages.answer(Status.OK);
+    }
+
+    /** The giver has let go of them. */
+    private Answer.Builder onEnd(long id) {
+        transfers.computeIfPresent(id, (key, transfer) -> transfer.getSwitched() ? null : transfer);
+        return Messages.answer(Status.OK);
+    }
+
+    @Override
+    public Answer query(Request query) {
+        Answer.Builder answer = Messages.answer(Status.OK);
+        switch (query.getKindCase()) {
+            case LOOKUP ->
+                routes.tailMap(route(query.getLookup()).getKeys().getStart()).values().stream()
+                        .limit(PAGE)
+                        .forEach(answer::addRoutes);
+            case BELOW -> {
+                Map.Entry<ByteString, Route> below = routes.lowerEntry(query.getBelow());
+                if (below != null && !route(query.getBelow()).getPinned()) {
+                    answer.addRoutes(below.getValue());
+                }
+            }
+            case TRANSFERS -> transfers.values().stream().limit(PAGE).forEach(answer::addTransfers);
+            case KNOWS -> answer.setStatus(knows(query.getKnows()) ? Status.OK : Status.DONE);
+            case NOW -> answer.setNow(clock.get());
+            default -> answer = Messages.invalid(query.getKindCase() + " is no query of the directory");
+        }
+        return answer.build();
+    }
+
+    private boolean knows(int range) {
+        return isTransferring(range) || routes.values().stream().anyMatch(route -> route.getRange() == range);
+    }
+
+    private boolean isTransferring(int range) {
+        return transfers.values().stream().anyMatch(one -> one.getFrom() == range || one.getTo() == range);
+    }
+
+    private Route route(ByteString key) {
+        return requireNonNull(routes.floorEntry(key)).getValue();
+    }
+
+    private void put(Span keys, int range, boolean pinned) {
+        routes.put(
+                keys.start(),
+                Route.newBuilder()
+                        .setKeys(keys.toKeys())
+                        .setRange(range)
+                        .setPinned(pinned)
+                        .build());
+    }
+
+    @Override
+    public Snapshot snapshot() {
+        DirectoryHead head = DirectoryHead.newBuilder()
+                .setFormat(Messages.FORMAT)
+                .setLastRange(lastRange)
+                .setLastTransfer(lastTransfer)
+                .setRoutes(routes.size())
+                .setTransfers(transfers.size())
+                .build();
+        return Messages.snapshot(head, List.of(List.copyOf(routes.values()), List.copyOf(transfers.values())));
+    }
+
+    @Override
+    public void restore(InputStream stream) throws IOException {
+        CodedInputStream in = CodedInputStream.newInstance(stream);
+        DirectoryHead head = Messages.next(in, DirectoryHead.parser());
+        Messages.checkFormat(head.getFormat());
+        lastRange = head.getLastRange();
+        lastTransfer = head.getLastTransfer();
+        routes.clear();
+        transfers.clear();
+        for (int left = head.getRoutes(); left > 0; left--) {
+            Route route = Messages.next(in, Route.parser());
+            routes.put(route.getKeys().getStart(), route);
+        }
+        for (int left = head.getTransfers(); left > 0; left--) {
+            Transfer transfer = Messages.next(in, Transfer.parser());
+            transfers.put(transfer.getId(), transfer);
+        }
+    }
+}

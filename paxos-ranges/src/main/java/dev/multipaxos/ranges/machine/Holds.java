@@ -1,0 +1,121 @@
+package dev.multipaxos.ranges.machine;
+
+import static java.util.Objects.requireNonNull;
+
+import com.google.protobuf.ByteString;
+import dev.multipaxos.ranges.proto.RangesProto.Held;
+import dev.multipaxos.ranges.proto.RangesProto.Relied;
+import dev.multipaxos.ranges.wire.Span;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.NavigableSet;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/** The prepared transactions of a range, and the keys that they hold. Owned by the thread that applies. */
+final class Holds {
+
+    private final Map<Long, Held> byTransaction = new TreeMap<>();
+    private final NavigableMap<ByteString, Held> writes = new TreeMap<>(Span.ORDER);
+
+    // Who has read a key or a span; the lowest id counts first, so that all members name the same one.
+    private final Map<ByteString, NavigableSet<Long>> keyReaders = new HashMap<>();
+    private final NavigableSet<Long> spanReaders = new TreeSet<>();
+
+    void add(Held held) {
+        long transaction = held.getHolder().getTransaction();
+        byTransaction.put(transaction, held);
+        held.getPart().getWritesList().forEach(write -> writes.put(write.getKey(), held));
+        for (Relied read : held.getPart().getReadsList()) {
+            if (read.getKeys().hasEnd()) {
+                spanReaders.add(transaction);
+            } else {
+                keyReaders
+                        .computeIfAbsent(read.getKeys().getStart(), key -> new TreeSet<>())
+                        .add(transaction);
+            }
+        }
+    }
+
+    /** Lets go. {@return what was held; null if nothing was} */
+    @Nullable
+    Held remove(long transaction) {
+        Held held = byTransaction.remove(transaction);
+        if (held != null) {
+            held.getPart().getWritesList().forEach(write -> writes.remove(write.getKey()));
+            spanReaders.remove(transaction);
+            for (Relied read : held.getPart().getReadsList()) {
+                keyReaders.computeIfPresent(read.getKeys().getStart(), (key, readers) -> {
+                    readers.remove(transaction);
+                    return readers.isEmpty() ? null : readers;
+                });
+            }
+        }
+        return held;
+    }
+
+    boolean has(long transaction) {
+        return byTransaction.containsKey(transaction);
+    }
+
+    Collection<Held> all() {
+        return byTransaction.values();
+    }
+
+    /** {@return the keys of a span that are held for writing, and by whom} */
+    SortedMap<ByteString, Held> writesIn(Span span) {
+        return writes.subMap(span.start(), span.end());
+    }
+
+    /** {@return of those who hold a write in a span, the one with the lowest timestamp; null if there is none} */
+    @Nullable
+    Held writer(Span span) {
+        Held earliest = null;
+        if (!writes.isEmpty()) {
+            for (Held held : writesIn(span).values()) {
+                if (earliest == null || held.getTimestamp() < earliest.getTimestamp()) {
+                    earliest = held;
+                }
+            }
+        }
+        return earliest;
+    }
+
+    @Nullable
+    Held writer(ByteString key) {
+        return writes.get(key);
+    }
+
+    /** {@return one who holds a key for reading; null if there is none} */
+    @Nullable
+    Held reader(ByteString key) {
+        NavigableSet<Long> readers = keyReaders.get(key);
+        if (readers != null) {
+            return byTransaction.get(readers.first());
+        }
+        for (long transaction : spanReaders) {
+            Held held = requireNonNull(byTransaction.get(transaction));
+            if (hasRead(held, Span.of(key))) {
+                return held;
+            }
+        }
+        return null;
+    }
+
+    /** {@return one who holds anything in a span; null if there is none} */
+    @Nullable
+    Held anybody(Span span) {
+        Held writer = writer(span);
+        return writer != null
+                ? writer
+                : all().stream().filter(held -> hasRead(held, span)).findFirst().orElse(null);
+    }
+
+    private static boolean hasRead(Held held, Span span) {
+        return held.getPart().getReadsList().stream().anyMatch(read -> span.overlaps(Span.of(read.getKeys())));
+    }
+}

@@ -1,0 +1,184 @@
+package dev.multipaxos.ranges.machine;
+
+import com.google.protobuf.CodedInputStream;
+import dev.multipaxos.Snapshot;
+import dev.multipaxos.ranges.proto.RangesProto.Arrival;
+import dev.multipaxos.ranges.proto.RangesProto.Decision;
+import dev.multipaxos.ranges.proto.RangesProto.Held;
+import dev.multipaxos.ranges.proto.RangesProto.Owned;
+import dev.multipaxos.ranges.proto.RangesProto.Part;
+import dev.multipaxos.ranges.proto.RangesProto.RangeHead;
+import dev.multipaxos.ranges.proto.RangesProto.Transfer;
+import dev.multipaxos.ranges.proto.RangesProto.Version;
+import dev.multipaxos.ranges.wire.Messages;
+import dev.multipaxos.ranges.wire.Span;
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalLong;
+import java.util.SplittableRandom;
+import java.util.TreeMap;
+import java.util.zip.CRC32C;
+import org.jspecify.annotations.Nullable;
+
+/** All that a member of a range knows. Owned by the thread that applies. */
+final class RangeState {
+
+    /** So long a version can be read after a newer one was written. */
+    static final long KEPT_MICROS = 60_000_000;
+
+    private static final long STEP_MICROS_MIN = 100_000;
+    private static final long STEP_MICROS_MAX = 1_000_000;
+    private static final int DIGESTED_MAX = 2_000;
+    private static final int DIGESTED_BYTES_MAX = 4 << 20;
+
+    final Versions versions = new Versions();
+    final Holds holds = new Holds();
+    final RecentWrites recent = new RecentWrites();
+
+    /** The commits that this range has decided, until all their other ranges have finished them. */
+    final Map<Long, Decision> decided = new TreeMap<>();
+
+    /** The highest timestamp that was given or heard; it never falls. */
+    long clock;
+
+    // The clock was this at that time of the log.
+    private long markedClock;
+    private long markedLogTime;
+
+    /** These keys are read and written here. */
+    Span span;
+
+    // At most one of the two transfers is under way, and its id is above that of the last one.
+    long lastTransfer;
+
+    @Nullable
+    Transfer giving;
+
+    @Nullable
+    Arrival taking;
+
+    /** The clock when the keys that are given left the span; empty if they have not. */
+    OptionalLong sealedAt = OptionalLong.empty();
+
+    RangeState(Span span) {
+        this.span = span;
+    }
+
+    void hear(long timestamp) {
+        clock = Math.max(clock, timestamp);
+    }
+
+    /**
+     * Raises the clock to the time of the log. One that is ahead of that goes on a tenth slower, so that ends still
+     * pass and versions grow old. Its steps are long beside the log's millisecond, and short beside a jump of the log.
+     */
+    void followLog(long logTime) {
+        hear(logTime);
+        if (logTime - markedLogTime >= STEP_MICROS_MIN) {
+            hear(markedClock + Math.min(logTime - markedLogTime, STEP_MICROS_MAX) * 9 / 10);
+            markedClock = clock;
+            markedLogTime = logTime;
+        }
+    }
+
+    /** {@return below this timestamp nothing can be read any more} */
+    long horizon() {
+        return clock - KEPT_MICROS;
+    }
+
+    /** {@return up to which timestamp no version can appear in a span any more (R1)} */
+    long sure(Span keys) {
+        Held writer = holds.writer(keys);
+        return writer == null ? clock : writer.getTimestamp() - 1;
+    }
+
+    boolean isTransferring() {
+        return giving != null || taking != null;
+    }
+
+    void write(Part part, long timestamp) {
+        for (Version write : part.getWritesList()) {
+            Version version = write.toBuilder().setTimestamp(timestamp).build();
+            versions.add(version);
+            recent.add(version);
+        }
+    }
+
+    void collect() {
+        versions.collect(horizon(), isTransferring());
+        recent.collect(horizon());
+    }
+
+    Snapshot snapshot() {
+        List<Version> all = versions.copy();
+        return Messages.snapshot(
+                head().setVersions(all.size()).build(),
+                List.of(List.copyOf(holds.all()), List.copyOf(decided.values()), all));
+    }
+
+    private RangeHead.Builder head() {
+        Owned.Builder owned = Owned.newBuilder().setKeys(span.toKeys()).setLastTransfer(lastTransfer);
+        if (giving != null) {
+            owned.setGiving(giving);
+        }
+        if (taking != null) {
+            owned.setTaking(taking);
+        }
+        sealedAt.ifPresent(owned::setSealedAt);
+        return RangeHead.newBuilder()
+                .setFormat(Messages.FORMAT)
+                .setClock(clock)
+                .setMarkedClock(markedClock)
+                .setMarkedLogTime(markedLogTime)
+                .setDeletionsAbove(versions.deletionsAbove())
+                .setOwned(owned)
+                .setHeld(holds.all().size())
+                .setDecisions(decided.size());
+    }
+
+    static RangeState restore(InputStream stream) throws IOException {
+        CodedInputStream in = CodedInputStream.newInstance(stream);
+        RangeHead head = Messages.next(in, RangeHead.parser());
+        Messages.checkFormat(head.getFormat());
+        Owned owned = head.getOwned();
+        RangeState state = new RangeState(Span.of(owned.getKeys()));
+        state.clock = head.getClock();
+        state.markedClock = head.getMarkedClock();
+        state.markedLogTime = head.getMarkedLogTime();
+        state.versions.lackDeletions(head.getDeletionsAbove());
+        state.lastTransfer = owned.getLastTransfer();
+        state.giving = owned.hasGiving() ? owned.getGiving() : null;
+        state.taking = owned.hasTaking() ? owned.getTaking() : null;
+        state.sealedAt = owned.hasSealedAt() ? OptionalLong.of(owned.getSealedAt()) : OptionalLong.empty();
+        state.recent.missed(state.clock);
+        for (int left = head.getHeld(); left > 0; left--) {
+            state.holds.add(Messages.next(in, Held.parser()));
+        }
+        for (int left = head.getDecisions(); left > 0; left--) {
+            Decision decision = Messages.next(in, Decision.parser());
+            state.decided.put(decision.getTransaction(), decision);
+        }
+        for (int left = head.getVersions(); left > 0; left--) {
+            state.versions.add(Messages.next(in, Version.parser()));
+        }
+        return state;
+    }
+
+    /** {@return a sum of the head and of some versions, which the seed chooses} */
+    long digest(long seed) {
+        CRC32C sum = new CRC32C();
+        sum.update(head().build().toByteArray());
+        Iterator<Version> some = versions.fromAnywhere(new SplittableRandom(seed))
+                .limit(DIGESTED_MAX)
+                .iterator();
+        for (long bytes = 0; some.hasNext() && bytes < DIGESTED_BYTES_MAX; ) {
+            byte[] version = some.next().toByteArray();
+            sum.update(version);
+            bytes += version.length;
+        }
+        return versions.bytes() << Integer.SIZE | sum.getValue();
+    }
+}

@@ -1,0 +1,92 @@
+package dev.multipaxos.ranges.machine;
+
+import com.google.protobuf.ByteString;
+import dev.multipaxos.ranges.proto.RangesProto.Answer;
+import dev.multipaxos.ranges.proto.RangesProto.Held;
+import dev.multipaxos.ranges.proto.RangesProto.Read;
+import dev.multipaxos.ranges.proto.RangesProto.Relied;
+import dev.multipaxos.ranges.proto.RangesProto.Status;
+import dev.multipaxos.ranges.proto.RangesProto.Version;
+import dev.multipaxos.ranges.wire.Messages;
+import dev.multipaxos.ranges.wire.Span;
+import java.util.List;
+import java.util.stream.Stream;
+
+/** How a member of a range answers those who read, from what it has executed. */
+final class Reads {
+
+    /** A page ends when its keys and values have reached this size. */
+    static final int PAGE_BYTES = 256 << 10;
+
+    /** A page ends when so many were looked at, which takes some milliseconds. */
+    static final int EXAMINED_MAX = 10_000;
+
+    private Reads() {}
+
+    static Answer.Builder read(RangeState state, Read read) {
+        Span keys = Span.of(read.getKeys());
+        if (!state.span.contains(keys) && !wasHereAt(state, keys, read)) {
+            return Messages.answer(Status.MOVED);
+        }
+        long at = read.getAt() == 0 || read.getOrLater() ? Math.max(read.getAt(), state.sure(keys)) : read.getAt();
+        if (at > state.clock) {
+            return Messages.answer(Status.BEHIND); // A commit may still get a timestamp at or below it (R8).
+        }
+        Held writer = state.holds.writer(keys);
+        if (writer != null && (writer.getTimestamp() <= at || state.sure(keys) < state.horizon())) {
+            return Messages.answer(Status.HELD).setHolder(writer.getHolder());
+        }
+        if (at < state.horizon()) {
+            return Messages.answer(Status.FORGOTTEN);
+        }
+        Answer.Builder page = page(state.versions, keys, at, read.getLimit());
+        return writer == null ? page : page.setHolder(writer.getHolder());
+    }
+
+    /** Keys that are sealed can be read as they were until then. */
+    private static boolean wasHereAt(RangeState state, Span keys, Read read) {
+        return state.giving != null
+                && state.sealedAt.isPresent()
+                && Span.of(state.giving.getKeys()).contains(keys)
+                && read.getAt() != 0
+                && !read.getOrLater()
+                && read.getAt() <= state.sealedAt.getAsLong();
+    }
+
+    private static Answer.Builder page(Versions versions, Span keys, long at, int limit) {
+        Answer.Builder page = Messages.answer(Status.OK).setTimestamp(at);
+        int examined = 0;
+        long bytes = 0;
+        for (Version newest = versions.first(keys); newest != null; newest = versions.next(keys, newest)) {
+            if (page.getVersionsCount() >= Math.max(limit, 1) || bytes >= PAGE_BYTES || examined++ >= EXAMINED_MAX) {
+                return page.setRest(Version.newBuilder().setKey(newest.getKey()));
+            }
+            Version seen = newest.getTimestamp() <= at ? newest : versions.at(newest.getKey(), at);
+            if (seen != null) {
+                page.setNewest(Math.max(page.getNewest(), seen.getTimestamp()));
+            }
+            if (seen != null && seen.hasValue()) {
+                page.addVersions(seen);
+                bytes += seen.getSerializedSize();
+            }
+        }
+        return page;
+    }
+
+    /** A key that is held counts as changed, since its write may be acknowledged already (R7). */
+    static Answer.Builder changes(RangeState state, Relied cached) {
+        Span keys = Span.of(cached.getKeys());
+        if (!state.span.contains(keys)) {
+            return Messages.answer(Status.MOVED);
+        }
+        List<ByteString> changed = Stream.concat(
+                        state.recent.above(cached.getSince(), keys).map(Version::getKey),
+                        state.holds.writesIn(keys).keySet().stream())
+                .distinct()
+                .toList();
+        boolean canTell = state.recent.reachesBackTo(cached.getSince())
+                && changed.stream().mapToLong(ByteString::size).sum() <= PAGE_BYTES;
+        return (canTell ? Messages.answer(Status.OK).addAllKeys(changed) : Messages.answer(Status.FORGOTTEN))
+                .setTimestamp(state.sure(keys));
+    }
+}

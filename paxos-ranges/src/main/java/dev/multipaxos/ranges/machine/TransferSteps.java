@@ -1,0 +1,178 @@
+package dev.multipaxos.ranges.machine;
+
+import static java.util.Objects.requireNonNull;
+
+import dev.multipaxos.ranges.proto.RangesProto.Answer;
+import dev.multipaxos.ranges.proto.RangesProto.Arrival;
+import dev.multipaxos.ranges.proto.RangesProto.Export;
+import dev.multipaxos.ranges.proto.RangesProto.Held;
+import dev.multipaxos.ranges.proto.RangesProto.Status;
+import dev.multipaxos.ranges.proto.RangesProto.Transfer;
+import dev.multipaxos.ranges.proto.RangesProto.Version;
+import dev.multipaxos.ranges.wire.Messages;
+import dev.multipaxos.ranges.wire.Span;
+import java.util.Collection;
+import java.util.NavigableSet;
+import java.util.OptionalLong;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What the two ranges of a transfer do. Several may drive it at once, and their messages may come arbitrarily late: so
+ * each step names its transfer, can be repeated, and does nothing once that has ended here.
+ */
+final class TransferSteps {
+
+    private TransferSteps() {}
+
+    // ---- the range that gives
+
+    static Answer.Builder offer(RangeState state, Transfer transfer) {
+        if (transfer.getId() <= state.lastTransfer) {
+            return Messages.answer(Status.DONE);
+        }
+        Span keys = Span.of(transfer.getKeys());
+        if (!state.isTransferring() && state.span.contains(keys) && keys.end().equals(state.span.end())) {
+            state.giving = transfer;
+        }
+        return gives(state, transfer.getId()) ? Messages.answer(Status.OK) : unknown(state, transfer.getId());
+    }
+
+    /** The answer's timestamp tells up to where a round that begins with this piece is complete. */
+    static Answer.Builder export(RangeState state, Export export) {
+        if (!gives(state, export.getTransfer())) {
+            return unknown(state, export.getTransfer());
+        }
+        Span keys = given(state);
+        Answer.Builder piece = Messages.answer(Status.OK).setTimestamp(state.sure(keys));
+        if (state.sealedAt.isPresent()) {
+            Held held = state.holds.anybody(keys);
+            if (held != null) {
+                return Messages.answer(Status.HELD).setHolder(held.getHolder());
+            }
+            piece.setDrained(true);
+        }
+        int examined = 0;
+        long bytes = 0;
+        for (Version version : candidates(state, export)) {
+            if (version.getTimestamp() > export.getSince()) {
+                piece.addVersions(version);
+                bytes += version.getSerializedSize();
+            }
+            if (bytes >= Reads.PAGE_BYTES || ++examined >= Reads.EXAMINED_MAX) {
+                return piece.setRest(version.toBuilder().clearValue());
+            }
+        }
+        return piece;
+    }
+
+    private static Collection<Version> candidates(RangeState state, Export export) {
+        Span keys = given(state);
+        NavigableSet<Version> versions = export.getSince() > 0 && state.recent.reachesBackTo(export.getSince())
+                ? state.recent
+                        .above(export.getSince(), keys)
+                        .collect(Collectors.toCollection(() -> new TreeSet<>(Versions.ORDER)))
+                : state.versions.in(keys);
+        return export.hasAfter() && keys.contains(export.getAfter().getKey())
+                ? versions.tailSet(export.getAfter(), false)
+                : versions;
+    }
+
+    static Answer.Builder seal(RangeState state, long transfer) {
+        if (!gives(state, transfer)) {
+            return unknown(state, transfer);
+        }
+        if (state.sealedAt.isEmpty()) {
+            state.sealedAt = OptionalLong.of(state.clock);
+            state.span = state.span.below(given(state).start());
+        }
+        return Messages.answer(Status.OK);
+    }
+
+    static Answer.Builder drop(RangeState state, long transfer) {
+        if (!gives(state, transfer) || state.sealedAt.isEmpty()) {
+            return unknown(state, transfer);
+        }
+        state.versions.drop(given(state));
+        state.giving = null;
+        state.sealedAt = OptionalLong.empty();
+        state.lastTransfer = transfer;
+        return Messages.answer(Status.OK);
+    }
+
+    private static boolean gives(RangeState state, long transfer) {
+        return state.giving != null && state.giving.getId() == transfer;
+    }
+
+    private static Span given(RangeState state) {
+        return Span.of(requireNonNull(state.giving).getKeys());
+    }
+
+    // ---- the range that takes
+
+    static Answer.Builder expect(RangeState state, Arrival arrival) {
+        Transfer transfer = arrival.getTransfer();
+        Span keys = Span.of(transfer.getKeys());
+        boolean fits = !keys.isEmpty() && (state.span.isEmpty() || keys.start().equals(state.span.end()));
+        if (transfer.getId() > state.lastTransfer && !state.isTransferring() && fits) {
+            state.taking = arrival.toBuilder().clearVersions().clearCopied().build();
+        }
+        Arrival taking = state.taking;
+        if (taking == null || taking.getTransfer().getId() != transfer.getId()) {
+            return unknown(state, transfer.getId());
+        }
+        return Messages.answer(Status.OK).setToken(taking.getToken()).setTimestamp(taking.getCopied());
+    }
+
+    static Answer.Builder receive(RangeState state, Arrival piece) {
+        Arrival taking = taking(state, piece);
+        if (taking == null) {
+            return unknown(state, piece.getTransfer().getId());
+        }
+        Span keys = Span.of(taking.getTransfer().getKeys());
+        piece.getVersionsList().stream()
+                .filter(version -> keys.contains(version.getKey()))
+                .forEach(state.versions::add);
+        state.taking = taking.toBuilder()
+                .setCopied(Math.max(taking.getCopied(), piece.getCopied()))
+                .build();
+        return Messages.answer(Status.OK);
+    }
+
+    /**
+     * Takes the last piece, and the keys with it.
+     *
+     * @param giversClock the clock of the range that gives, when the last piece was read
+     */
+    static Answer.Builder open(RangeState state, Arrival last, long giversClock) {
+        Answer.Builder answer = receive(state, last);
+        if (answer.getStatus() == Status.OK) {
+            Transfer transfer = requireNonNull(state.taking).getTransfer();
+            Span keys = Span.of(transfer.getKeys());
+            state.hear(giversClock); // No version may appear below what was read there.
+            state.versions.lackDeletions(giversClock - RangeState.KEPT_MICROS);
+            state.recent.missed(state.clock);
+            state.span = state.span.isEmpty() ? keys : new Span(state.span.start(), keys.end());
+            state.taking = null;
+            state.lastTransfer = transfer.getId();
+        }
+        return answer;
+    }
+
+    /** A late driver may create a group again that was removed. That one has another token, and so it gets no keys. */
+    private static @Nullable Arrival taking(RangeState state, Arrival step) {
+        Arrival taking = state.taking;
+        return taking != null
+                        && taking.getTransfer().getId() == step.getTransfer().getId()
+                        && taking.getToken() == step.getToken()
+                ? taking
+                : null;
+    }
+
+    private static Answer.Builder unknown(RangeState state, long transfer) {
+        return transfer <= state.lastTransfer
+                ? Messages.answer(Status.DONE)
+                : Messages.invalid("transfer " + transfer + " is not at this step in the range of " + state.span);
+    }
+}

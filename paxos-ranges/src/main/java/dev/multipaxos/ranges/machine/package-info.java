@@ -1,0 +1,5 @@
+/** The state machines of a range and of the directory ({@code docs/internals/ranges.md}). Not for applications. */
+@NullMarked
+package dev.multipaxos.ranges.machine;
+
+import org.jspecify.annotations.NullMarked;

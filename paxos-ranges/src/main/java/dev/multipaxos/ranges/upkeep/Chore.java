@@ -1,0 +1,41 @@
+package dev.multipaxos.ranges.upkeep;
+
+import dev.multipaxos.PaxosException;
+import dev.multipaxos.ranges.client.Futures;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Work that is begun again at a later tick, once it has ended or failed. It is begun by one thread at a time. */
+final class Chore {
+
+    private static final Logger LOG = LoggerFactory.getLogger(Chore.class);
+
+    private final String what;
+    private CompletableFuture<?> last = Futures.done();
+    private volatile long failures; // in a row
+
+    Chore(String what) {
+        this.what = what;
+    }
+
+    void run(Supplier<CompletableFuture<?>> work) {
+        if (last.isDone()) {
+            last = Futures.done().thenCompose(nothing -> work.get()).whenComplete((result, failure) -> {
+                long count = failure == null ? 0 : failures + 1;
+                failures = count;
+                // One failure is what an election or a restart looks like; the more there are, the rarer they are told.
+                if (failure != null && !(Futures.cause(failure) instanceof PaxosException) && count == 1) {
+                    LOG.warn("{} has failed, and is tried again", what, Futures.cause(failure));
+                } else if (failure != null && count > 1 && Long.bitCount(count) == 1) {
+                    LOG.warn(
+                            "{} has failed {} times in a row, and is tried again: {}",
+                            what,
+                            count,
+                            Futures.cause(failure).getMessage());
+                }
+            });
+        }
+    }
+}

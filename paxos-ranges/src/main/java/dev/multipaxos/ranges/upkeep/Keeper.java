@@ -1,0 +1,135 @@
+package dev.multipaxos.ranges.upkeep;
+
+import dev.multipaxos.ranges.client.Caller;
+import dev.multipaxos.ranges.client.Futures;
+import dev.multipaxos.ranges.client.Groups;
+import dev.multipaxos.ranges.client.Settlement;
+import dev.multipaxos.ranges.proto.RangesProto.Answer;
+import dev.multipaxos.ranges.proto.RangesProto.Decision;
+import dev.multipaxos.ranges.proto.RangesProto.Holder;
+import dev.multipaxos.ranges.proto.RangesProto.Measure;
+import dev.multipaxos.ranges.proto.RangesProto.Nothing;
+import dev.multipaxos.ranges.proto.RangesProto.Request;
+import dev.multipaxos.ranges.proto.RangesProto.Status;
+import dev.multipaxos.ranges.proto.RangesProto.Summary;
+import dev.multipaxos.ranges.wire.GroupNames;
+import dev.multipaxos.ranges.wire.Span;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Looks after one range while this host leads it: finishes what clients have left, lets old versions go, and removes
+ * the range when it is not needed any more. A range that rests and owes nothing is left alone. One look is under way at
+ * a time, and owns the fields.
+ */
+final class Keeper {
+
+    private static final Logger LOG = LoggerFactory.getLogger(Keeper.class);
+
+    /** A range without commands is told the time so often while it has old versions. */
+    private static final long HEAR_EVERY_NANOS = 5_000_000_000L;
+
+    private final Caller caller;
+    private final Settlement settlement;
+    private final Hosting hosting;
+    private final int range;
+    private final Sizing sizing;
+
+    // Sweeping waits for other ranges, and must not hold up the looks.
+    private final Chore looking;
+    private final Chore sweeping;
+
+    private long chosenUpTo = -1;
+    private boolean isSettled;
+    private Set<Long> openBefore = Set.of(); // the transactions that were held or decided at the last look
+    private long clock;
+    private long clockMovedNanos;
+
+    Keeper(Caller caller, Hosting hosting, Policy policy, int range) {
+        this.caller = caller;
+        this.settlement = new Settlement(caller);
+        this.hosting = hosting;
+        this.range = range;
+        this.sizing = new Sizing(caller, policy, range);
+        this.looking = new Chore("looking after range " + range);
+        this.sweeping = new Chore("finishing what clients have left in range " + range);
+    }
+
+    void tick(Hosting.Led led) {
+        looking.run(() -> {
+            if (isSettled && !led.isAwake() && led.chosenUpTo() == chosenUpTo && !sizing.isDue()) {
+                return Futures.done();
+            }
+            isSettled = false;
+            chosenUpTo = led.chosenUpTo();
+            return describe(Groups.Reach.LEADER)
+                    .thenCompose(answer -> answer.hasSummary() ? look(answer) : Futures.done());
+        });
+    }
+
+    private CompletableFuture<Answer> describe(Groups.Reach reach) {
+        return caller.read(range, reach, Request.newBuilder().setDescribe(Measure.NOTHING));
+    }
+
+    private CompletableFuture<Void> look(Answer answer) {
+        Summary summary = answer.getSummary();
+        Set<Long> before = openBefore;
+        sweeping.run(() -> sweep(summary, before));
+        openBefore = Stream.concat(
+                        summary.getHoldersList().stream().map(Holder::getTransaction),
+                        summary.getDecisionsList().stream().map(Decision::getTransaction))
+                .collect(Collectors.toSet());
+        if (Span.of(summary.getKeys()).isEmpty()) {
+            return removeIfDone();
+        }
+        return age(summary, answer.getClock())
+                .thenCompose(aged -> sizing.look(summary))
+                .thenRun(() -> isSettled = openBefore.isEmpty() && !summary.getHasOldVersions());
+    }
+
+    /** What was there at the last look, too, has probably lost its client. */
+    private CompletableFuture<Void> sweep(Summary summary, Set<Long> before) {
+        return CompletableFuture.allOf(Stream.concat(
+                        summary.getHoldersList().stream()
+                                .filter(holder -> before.contains(holder.getTransaction()))
+                                .map(holder -> settlement.resolve(range, holder, true)),
+                        summary.getDecisionsList().stream()
+                                .filter(commit -> before.contains(commit.getTransaction()))
+                                .map(commit -> settlement.complete(range, commit)))
+                .toArray(CompletableFuture<?>[]::new));
+    }
+
+    /** Old versions go with commands, so that all members keep the same. */
+    private CompletableFuture<?> age(Summary summary, long clockNow) {
+        long nanos = caller.groups().nanoTime();
+        if (clockNow != clock) {
+            clock = clockNow;
+            clockMovedNanos = nanos;
+        }
+        return summary.getHasOldVersions() && nanos - clockMovedNanos >= HEAR_EVERY_NANOS
+                ? caller.proposeTimed(range, Request.newBuilder().setHear(Nothing.getDefaultInstance()))
+                : Futures.done();
+    }
+
+    /**
+     * A range that the directory has let go of never gets keys again, and so decides nothing more. Whoever asks it
+     * after its removal takes the transaction for aborted, so no commit may be left in it.
+     */
+    private CompletableFuture<Void> removeIfDone() {
+        return caller.read(
+                        GroupNames.DIRECTORY,
+                        Groups.Reach.LINEARIZABLE,
+                        Request.newBuilder().setKnows(range))
+                .thenCompose(known -> known.getStatus() == Status.OK
+                        ? Futures.done()
+                        : describe(Groups.Reach.LINEARIZABLE)
+                                .thenCompose(last -> last.getSummary().getDecisionsCount() > 0
+                                        ? Futures.done()
+                                        : hosting.remove(range)
+                                                .thenRun(() -> LOG.info("range {} is empty, and removed", range))));
+    }
+}

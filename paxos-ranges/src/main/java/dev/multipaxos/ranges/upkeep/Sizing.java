@@ -1,0 +1,145 @@
+package dev.multipaxos.ranges.upkeep;
+
+import com.google.protobuf.ByteString;
+import dev.multipaxos.ranges.client.Caller;
+import dev.multipaxos.ranges.client.Futures;
+import dev.multipaxos.ranges.client.Groups;
+import dev.multipaxos.ranges.proto.RangesProto.Answer;
+import dev.multipaxos.ranges.proto.RangesProto.Border;
+import dev.multipaxos.ranges.proto.RangesProto.Measure;
+import dev.multipaxos.ranges.proto.RangesProto.Request;
+import dev.multipaxos.ranges.proto.RangesProto.Status;
+import dev.multipaxos.ranges.proto.RangesProto.Summary;
+import dev.multipaxos.ranges.wire.GroupNames;
+import dev.multipaxos.ranges.wire.Span;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Says when one range is to split, or to merge into the one below. One look is under way at a time. */
+final class Sizing {
+
+    private static final Logger LOG = LoggerFactory.getLogger(Sizing.class);
+
+    /** A range that is too large and has no middle is walked through again after so long. */
+    private static final long MIDDLE_EVERY_NANOS = 10_000_000_000L;
+
+    /** How many calls a range had had at some moment. */
+    private record Count(int range, long calls, long nanos) {
+
+        /** {@return the calls a second since an earlier count; infinite if the two cannot be compared} */
+        double rateSince(@Nullable Count earlier) {
+            return earlier == null || earlier.range != range || earlier.calls > calls
+                    ? Double.POSITIVE_INFINITY
+                    : (calls - earlier.calls) * 1e9 / Math.max(1, nanos - earlier.nanos);
+        }
+    }
+
+    private final Caller caller;
+    private final Policy policy;
+    private final int range;
+
+    private @Nullable Count lastLook;
+    private long calmNanos; // when it was last seen below the rate that splits it
+    private long walkNanos; // when it may be walked through next
+
+    // Neighbours are compared every half of the time for which they must be quiet.
+    private long comparedNanos;
+    private @Nullable Count own;
+    private @Nullable Count below;
+    private int quietHalves;
+
+    Sizing(Caller caller, Policy policy, int range) {
+        this.caller = caller;
+        this.policy = policy;
+        this.range = range;
+        this.comparedNanos = caller.groups().nanoTime();
+        this.walkNanos = comparedNanos;
+    }
+
+    /** {@return whether it is time to compare the range with its neighbour, even if it rests} */
+    boolean isDue() {
+        return range != GroupNames.FIRST
+                && caller.groups().nanoTime() - comparedNanos >= TimeUnit.NANOSECONDS.convert(policy.mergeAfter()) / 2;
+    }
+
+    CompletableFuture<Void> look(Summary summary) {
+        Count now = new Count(range, summary.getCalls(), caller.groups().nanoTime());
+        double rate = now.rateSince(lastLook);
+        lastLook = now;
+        if (Double.isInfinite(rate) || rate < policy.splitCallsPerSecond() || summary.getTransferring()) {
+            calmNanos = now.nanos();
+        }
+        if (summary.getTransferring()) {
+            return Futures.done();
+        } else if (now.nanos() - calmNanos >= TimeUnit.NANOSECONDS.convert(policy.splitAfter())) {
+            calmNanos = now.nanos();
+            return split(Measure.CALLS, Math.round(rate) + " calls a second");
+        } else if (summary.getBytes() > policy.splitBytes() && now.nanos() - walkNanos >= 0) {
+            return split(Measure.BYTES, summary.getBytes() + " bytes");
+        }
+        return isDue() ? compare(summary, now) : Futures.done();
+    }
+
+    private CompletableFuture<Void> split(Measure measure, String why) {
+        return describe(range, measure).thenCompose(summary -> {
+            if (summary.hasMiddle()) {
+                Request.Builder split = Request.newBuilder().setSplit(border(summary.getMiddle()));
+                return begin(split, "splits at " + Span.show(summary.getMiddle()) + ": it has " + why);
+            }
+            walkNanos = caller.groups().nanoTime() + MIDDLE_EVERY_NANOS;
+            return Futures.done();
+        });
+    }
+
+    private CompletableFuture<Void> compare(Summary summary, Count now) {
+        comparedNanos = now.nanos();
+        if (summary.getBytes() >= policy.mergeBytes()) {
+            own = null;
+            return Futures.done();
+        }
+        ByteString start = summary.getKeys().getStart();
+        return caller.read(
+                        GroupNames.DIRECTORY,
+                        Groups.Reach.LEADER,
+                        Request.newBuilder().setBelow(start))
+                .thenCompose(found -> found.getRoutesCount() == 0
+                        ? Futures.done()
+                        : compare(summary, now, found.getRoutes(0).getRange()));
+    }
+
+    private CompletableFuture<Void> compare(Summary summary, Count now, int neighbour) {
+        return describe(neighbour, Measure.NOTHING).thenCompose(other -> {
+            Count theirs = new Count(neighbour, other.getCalls(), now.nanos());
+            boolean isQuiet = now.rateSince(own) + theirs.rateSince(below) <= policy.mergeCallsPerSecond();
+            own = now;
+            below = theirs;
+            quietHalves = isQuiet ? quietHalves + 1 : 0;
+            if (quietHalves < 2 || summary.getBytes() + other.getBytes() >= policy.mergeBytes()) {
+                return Futures.done();
+            }
+            Request.Builder merge =
+                    Request.newBuilder().setMerge(border(summary.getKeys().getStart()));
+            return begin(merge, "merges into range " + neighbour + ": both are small and quiet");
+        });
+    }
+
+    private CompletableFuture<Summary> describe(int which, Measure measure) {
+        return caller.read(which, Groups.Reach.LEADER, Request.newBuilder().setDescribe(measure))
+                .thenApply(Answer::getSummary);
+    }
+
+    private Border border(ByteString key) {
+        return Border.newBuilder().setKey(key).setRange(range).build();
+    }
+
+    private CompletableFuture<Void> begin(Request.Builder command, String what) {
+        return caller.propose(GroupNames.DIRECTORY, command).thenAccept(answer -> {
+            if (answer.getStatus() == Status.OK) {
+                LOG.info("range {} {}", range, what);
+            }
+        });
+    }
+}

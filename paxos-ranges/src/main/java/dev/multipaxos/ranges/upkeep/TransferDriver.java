@@ -1,0 +1,159 @@
+package dev.multipaxos.ranges.upkeep;
+
+import dev.multipaxos.PaxosException;
+import dev.multipaxos.ranges.client.Caller;
+import dev.multipaxos.ranges.client.Futures;
+import dev.multipaxos.ranges.client.Groups;
+import dev.multipaxos.ranges.client.Patience;
+import dev.multipaxos.ranges.client.Settlement;
+import dev.multipaxos.ranges.proto.RangesProto.Answer;
+import dev.multipaxos.ranges.proto.RangesProto.Arrival;
+import dev.multipaxos.ranges.proto.RangesProto.Export;
+import dev.multipaxos.ranges.proto.RangesProto.Holder;
+import dev.multipaxos.ranges.proto.RangesProto.Request;
+import dev.multipaxos.ranges.proto.RangesProto.Status;
+import dev.multipaxos.ranges.proto.RangesProto.Transfer;
+import dev.multipaxos.ranges.wire.GroupNames;
+import dev.multipaxos.ranges.wire.Span;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Drives a transfer from wherever it stands to its end ({@code docs/internals/ranges.md}). It may stop at any step, and
+ * several may run at once. One step is under way at a time, and owns the fields.
+ */
+final class TransferDriver {
+
+    private static final Logger LOG = LoggerFactory.getLogger(TransferDriver.class);
+
+    /** The keys are sealed when a round has copied less than this, or when writers keep ahead for so many rounds. */
+    private static final long LAST_ROUND_BYTES = 64 << 10;
+
+    private static final int ROUNDS_MAX = 8;
+
+    /** Until the keys are sealed, a pause of so long follows each byte: at most 16 MB are copied in a second. */
+    private static final long NANOS_PER_BYTE = 62;
+
+    private final Caller caller;
+    private final Hosting hosting;
+    private final Transfer transfer;
+
+    private long token;
+    private long copied; // The receiver has all versions up to this timestamp.
+    private int rounds;
+
+    // These are of the round that is under way.
+    private long bytes;
+    private @Nullable Answer firstPiece;
+
+    /** It begins when the keys are found held behind the seal. */
+    private @Nullable Patience draining;
+
+    TransferDriver(Caller caller, Hosting hosting, Transfer transfer) {
+        this.caller = caller;
+        this.hosting = hosting;
+        this.transfer = transfer;
+    }
+
+    CompletableFuture<Void> run() {
+        long id = transfer.getId();
+        return (transfer.getSwitched() ? Futures.done() : handOver())
+                .thenCompose(opened -> step(GroupNames.DIRECTORY, Request.newBuilder().setSwitch(id)))
+                .thenCompose(switched -> step(transfer.getFrom(), Request.newBuilder().setDrop(id)))
+                .thenCompose(dropped -> step(GroupNames.DIRECTORY, Request.newBuilder().setEnd(id)))
+                .thenRun(() -> LOG.info(
+                        "{} has gone from range {} to range {}",
+                        Span.of(transfer.getKeys()),
+                        transfer.getFrom(),
+                        transfer.getTo()));
+    }
+
+    /** Ends when the receiver has the keys. Each range says DONE only after that. */
+    private CompletableFuture<Void> handOver() {
+        token = caller.groups().random();
+        return hosting.create(transfer.getTo())
+                .thenCompose(created -> step(transfer.getTo(), Request.newBuilder().setExpect(arrival())))
+                .thenCompose(expected -> unlessDone(expected, () -> {
+                    token = expected.getToken();
+                    copied = expected.getTimestamp();
+                    return step(transfer.getFrom(), Request.newBuilder().setOffer(transfer))
+                            .thenCompose(offered -> unlessDone(offered, this::round));
+                }));
+    }
+
+    /** Copies the versions that the receiver lacks. */
+    private CompletableFuture<Void> round() {
+        bytes = 0;
+        firstPiece = null;
+        return copy(Export.newBuilder().setTransfer(transfer.getId()).setSince(copied));
+    }
+
+    private CompletableFuture<Void> copy(Export.Builder export) {
+        return caller.read(transfer.getFrom(), Groups.Reach.LINEARIZABLE, Request.newBuilder().setExport(export))
+                .thenApply(this::answered)
+                .thenCompose(piece -> unlessDone(
+                        piece, () -> piece.getStatus() == Status.HELD ? drain(piece.getHolder()) : send(export, piece)));
+    }
+
+    /** Only what was so when a round began is sure to be in it, since its pieces are read one after the other. */
+    private CompletableFuture<Void> send(Export.Builder export, Answer piece) {
+        Answer first = firstPiece == null ? piece : firstPiece;
+        firstPiece = first;
+        bytes += piece.getSerializedSize();
+        Arrival.Builder arrival = arrival().addAllVersions(piece.getVersionsList());
+        if (piece.hasRest()) {
+            long pauseNanos = piece.getDrained() ? 0 : piece.getSerializedSize() * NANOS_PER_BYTE;
+            return receive(arrival, () -> caller.groups()
+                    .sleep(pauseNanos)
+                    .thenCompose(slept -> copy(export.setAfter(piece.getRest()))));
+        }
+        if (first.getDrained()) {
+            return step(transfer.getTo(), Request.newBuilder().setOpen(arrival)).thenAccept(opened -> {});
+        }
+        copied = Math.max(copied, first.getTimestamp());
+        boolean isClose = bytes < LAST_ROUND_BYTES || ++rounds >= ROUNDS_MAX;
+        return receive(arrival.setCopied(copied), isClose ? this::seal : this::round);
+    }
+
+    private CompletableFuture<Void> receive(Arrival.Builder arrival, Supplier<CompletableFuture<Void>> next) {
+        return step(transfer.getTo(), Request.newBuilder().setReceive(arrival))
+                .thenCompose(received -> unlessDone(received, next));
+    }
+
+    private CompletableFuture<Void> seal() {
+        return step(transfer.getFrom(), Request.newBuilder().setSeal(transfer.getId()))
+                .thenCompose(answer -> unlessDone(answer, this::round));
+    }
+
+    private CompletableFuture<Void> drain(Holder holder) {
+        Patience patience = draining == null ? caller.patience() : draining;
+        draining = patience;
+        return new Settlement(caller)
+                .onHindered(transfer.getFrom(), holder, patience)
+                .thenCompose(asked -> patience.pause(() -> Settlement.describe(transfer.getFrom(), holder)))
+                .thenCompose(paused -> round());
+    }
+
+    private Arrival.Builder arrival() {
+        return Arrival.newBuilder().setTransfer(transfer).setToken(token);
+    }
+
+    private CompletableFuture<Answer> step(int group, Request.Builder command) {
+        return caller.propose(group, command).thenApply(this::answered);
+    }
+
+    private Answer answered(Answer answer) {
+        if (answer.getStatus() == Status.MOVED) {
+            throw new PaxosException.Unavailable("range " + transfer.getFrom() + " or " + transfer.getTo()
+                    + " has no group; its transfer " + transfer.getId() + " may have ended meanwhile");
+        }
+        return answer;
+    }
+
+    private static CompletableFuture<Void> unlessDone(Answer answer, Supplier<CompletableFuture<Void>> next) {
+        return answer.getStatus() == Status.DONE ? Futures.done() : next.get();
+    }
+}

@@ -1,0 +1,74 @@
+package dev.multipaxos.ranges.upkeep;
+
+import dev.multipaxos.ranges.client.Caller;
+import dev.multipaxos.ranges.client.Futures;
+import dev.multipaxos.ranges.client.Groups;
+import dev.multipaxos.ranges.proto.RangesProto.Nothing;
+import dev.multipaxos.ranges.proto.RangesProto.Request;
+import dev.multipaxos.ranges.proto.RangesProto.Transfer;
+import dev.multipaxos.ranges.wire.GroupNames;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * What a host does for the ranges that it leads. It keeps nothing that matters: each step is in a log, and whoever
+ * leads next goes on. Ticks come from one thread at a time.
+ */
+public final class Upkeep {
+
+    /** {@link #tick} is to be called so often. */
+    public static final Duration TICK = Duration.ofMillis(500);
+
+    private final Caller caller;
+    private final Hosting hosting;
+    private final Policy policy;
+    private final Chore founding = new Chore("creating the directory of ranges");
+    private final Chore transferring = new Chore("a split or merge");
+    private Map<Integer, Keeper> keepers = Map.of();
+
+    private volatile boolean isFounded;
+    private volatile long lastTransfer;
+
+    public Upkeep(Caller caller, Hosting hosting, Policy policy) {
+        this.caller = caller;
+        this.hosting = hosting;
+        this.policy = policy;
+    }
+
+    public void tick() {
+        if (!isFounded) {
+            founding.run(() -> hosting.create(GroupNames.FIRST)
+                    .thenCompose(created -> hosting.create(GroupNames.DIRECTORY))
+                    .thenRun(() -> isFounded = true));
+        }
+        Map<Integer, Keeper> present = new TreeMap<>();
+        for (Hosting.Led led : hosting.led()) {
+            Keeper keeper = keepers.get(led.range());
+            keeper = keeper != null ? keeper : new Keeper(caller, hosting, policy, led.range());
+            present.put(led.range(), keeper);
+            keeper.tick(led);
+        }
+        keepers = present;
+        if (isFounded && !present.isEmpty()) {
+            transferring.run(() -> transfer(present.keySet()));
+        }
+    }
+
+    /** Drives one transfer of those that a range of this host gives. They take turns, since one may be stuck. */
+    private CompletableFuture<Void> transfer(Set<Integer> led) {
+        Request.Builder question = Request.newBuilder().setTransfers(Nothing.getDefaultInstance());
+        return caller.read(GroupNames.DIRECTORY, Groups.Reach.LEADER, question).thenCompose(answer -> {
+            long last = lastTransfer;
+            Optional<Transfer> next = answer.getTransfersList().stream()
+                    .filter(transfer -> led.contains(transfer.getFrom()))
+                    .min(Comparator.comparing(transfer -> transfer.getId() <= last));
+            next.ifPresent(transfer -> lastTransfer = transfer.getId());
+            return next.isPresent() ? new TransferDriver(caller, hosting, next.get()).run() : Futures.done();
+        });
+    }
+}

@@ -1,0 +1,90 @@
+package dev.multipaxos.ranges.wire;
+
+import com.google.protobuf.CodedInputStream;
+import com.google.protobuf.CodedOutputStream;
+import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.MessageLite;
+import com.google.protobuf.Parser;
+import dev.multipaxos.Codec;
+import dev.multipaxos.Snapshot;
+import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.ranges.proto.RangesProto.Answer;
+import dev.multipaxos.ranges.proto.RangesProto.Request;
+import dev.multipaxos.ranges.proto.RangesProto.Status;
+import java.io.IOException;
+import java.util.List;
+import java.util.function.Predicate;
+
+/** How requests, answers and snapshots become bytes. What can be decoded can be executed, if only to be refused. */
+public final class Messages {
+
+    public static final Codec<Request> REQUESTS =
+            codec(Request.parser(), "request", request -> request.getKindCase() != Request.KindCase.KIND_NOT_SET);
+
+    public static final Codec<Answer> ANSWERS =
+            codec(Answer.parser(), "answer", answer -> answer.getStatus() != Status.UNRECOGNIZED);
+
+    /** Snapshots are written in this format. */
+    public static final int FORMAT = 1;
+
+    private Messages() {}
+
+    private static <T extends MessageLite> Codec<T> codec(Parser<T> parser, String what, Predicate<T> isKnown) {
+        return new Codec<>() {
+            @Override
+            public Bytes encode(T message) {
+                return Bytes.wrap(message.toByteArray());
+            }
+
+            @Override
+            public T decode(Bytes bytes) {
+                T message;
+                try {
+                    message = parser.parseFrom(bytes.array(), bytes.offset(), bytes.length());
+                } catch (InvalidProtocolBufferException e) {
+                    throw new IllegalArgumentException("this is no " + what + " of ranges: " + e.getMessage(), e);
+                }
+                if (!isKnown.test(message)) {
+                    throw new IllegalArgumentException(
+                            "this is no " + what + " of ranges, or one of a later version of paxos-ranges");
+                }
+                return message;
+            }
+        };
+    }
+
+    public static Answer.Builder answer(Status status) {
+        return Answer.newBuilder().setStatus(status);
+    }
+
+    public static Answer.Builder invalid(String why) {
+        return answer(Status.INVALID).setText(why);
+    }
+
+    /** {@return a snapshot of messages, which must not change any more} */
+    public static Snapshot snapshot(MessageLite head, List<List<? extends MessageLite>> lists) {
+        return out -> {
+            CodedOutputStream coded = CodedOutputStream.newInstance(out);
+            coded.writeMessageNoTag(head);
+            for (List<? extends MessageLite> list : lists) {
+                for (MessageLite message : list) {
+                    coded.writeMessageNoTag(message);
+                }
+            }
+            coded.flush();
+        };
+    }
+
+    /** Reads the next message of a snapshot. */
+    public static <T> T next(CodedInputStream in, Parser<T> parser) throws IOException {
+        in.resetSizeCounter();
+        return parser.parseFrom(in.readByteArray());
+    }
+
+    public static void checkFormat(int format) throws IOException {
+        if (format != FORMAT) {
+            throw new IOException("the snapshot has format " + format + ", and this paxos-ranges reads format " + FORMAT
+                    + ": start the version that wrote it, or a later one");
+        }
+    }
+}

@@ -1,0 +1,108 @@
+package dev.multipaxos.ranges.wire;
+
+import com.google.protobuf.ByteString;
+import dev.multipaxos.ranges.proto.RangesProto.Keys;
+import java.util.Comparator;
+import java.util.HexFormat;
+
+/**
+ * The keys from {@code start} up to {@code end}, which is not one of them. Keys are ordered by their unsigned bytes.
+ *
+ * @param start the lowest key
+ * @param end the lowest key above the span
+ */
+public record Span(ByteString start, ByteString end) {
+
+    /** No key begins with the byte 0xff, since each begins with the name of its table in UTF-8. */
+    public static final Span ALL = new Span(ByteString.EMPTY, ByteString.copyFrom(new byte[] {(byte) 0xff}));
+
+    public static final Span NONE = new Span(ByteString.EMPTY, ByteString.EMPTY);
+    public static final Comparator<ByteString> ORDER = Span::compare;
+
+    private static final ByteString ZERO = ByteString.copyFrom(new byte[1]);
+
+    /** {@return the span of one key} */
+    public static Span of(ByteString key) {
+        return new Span(key, key.concat(ZERO));
+    }
+
+    public static Span of(Keys keys) {
+        return keys.hasEnd() ? new Span(keys.getStart(), keys.getEnd()) : of(keys.getStart());
+    }
+
+    public static int compare(ByteString one, ByteString other) {
+        int same = commonPrefix(one, other);
+        return same < one.size() && same < other.size()
+                ? Byte.compareUnsigned(one.byteAt(same), other.byteAt(same))
+                : one.size() - other.size();
+    }
+
+    /** {@return how many bytes two keys begin with alike} */
+    public static int commonPrefix(ByteString one, ByteString other) {
+        int shorter = Math.min(one.size(), other.size());
+        int same = 0;
+        while (same < shorter && one.byteAt(same) == other.byteAt(same)) {
+            same++;
+        }
+        return same;
+    }
+
+    public Keys toKeys() {
+        Keys.Builder keys = Keys.newBuilder().setStart(start);
+        return isOneKey() ? keys.build() : keys.setEnd(end).build();
+    }
+
+    public boolean isOneKey() {
+        return end.size() == start.size() + 1
+                && end.byteAt(start.size()) == 0
+                && commonPrefix(start, end) == start.size();
+    }
+
+    public boolean isEmpty() {
+        return compare(start, end) >= 0;
+    }
+
+    public boolean contains(ByteString key) {
+        return compare(start, key) <= 0 && compare(key, end) < 0;
+    }
+
+    /** {@return whether the other span has keys, and all of them are in this one} */
+    public boolean contains(Span other) {
+        return compare(start, other.start) <= 0 && compare(other.end, end) <= 0 && !other.isEmpty();
+    }
+
+    public boolean overlaps(Span other) {
+        return compare(start, other.end) < 0 && compare(other.start, end) < 0;
+    }
+
+    /** {@return the keys from this one on} */
+    public Span from(ByteString key) {
+        return new Span(key, end);
+    }
+
+    /** {@return the keys of the span that are below this one} */
+    public Span below(ByteString key) {
+        return compare(key, end) < 0 ? new Span(start, key) : this;
+    }
+
+    /** {@return a key for people: its table, a slash, and its text, or its bytes in hex if it is none} */
+    public static String show(ByteString key) {
+        int name = 0;
+        while (name < key.size() && key.byteAt(name) != 0) {
+            name++;
+        }
+        return name == key.size() ? text(key) : text(key.substring(0, name)) + "/" + text(key.substring(name + 1));
+    }
+
+    private static String text(ByteString bytes) {
+        String text = bytes.toStringUtf8();
+        return bytes.isValidUtf8() && text.chars().noneMatch(Character::isISOControl)
+                ? text
+                : "0x" + HexFormat.of().formatHex(bytes.toByteArray());
+    }
+
+    @Override
+    public String toString() {
+        return isOneKey() ? show(start) : "[" + show(start) + ", " + show(end) + ")";
+    }
+}

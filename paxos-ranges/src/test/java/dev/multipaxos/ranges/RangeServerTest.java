@@ -1,0 +1,128 @@
+package dev.multipaxos.ranges;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.multipaxos.Codec;
+import dev.multipaxos.PaxosException;
+import dev.multipaxos.PaxosHost;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Servers with files and sockets: ranges split, merge and move under load, and outlive their hosts. */
+@Timeout(300)
+class RangeServerTest {
+
+    @TempDir
+    private Path directory;
+
+    @Test
+    void ranges_split_and_merge_under_load_and_no_call_fails() {
+        try (Servers servers = new Servers(directory)) {
+            Table<String, Long> accounts = servers.numbers("accounts");
+            try (Transfers transfers = new Transfers(servers)) {
+                servers.client.split(accounts, "a3");
+                servers.client.split(accounts, "a7");
+                servers.client.split(accounts, "a7");
+                assertThat(servers.starts()).containsExactly("", "accounts/a3", "accounts/a7");
+                transfers.awaitMore();
+
+                servers.client.merge(accounts, "a3");
+                servers.client.merge(accounts, "a5");
+                assertThat(servers.starts()).containsExactly("", "accounts/a7");
+                transfers.awaitMore();
+            }
+            Servers.await(
+                    "the emptied group is removed",
+                    () -> !servers.get(1).host().names().contains("ranges/2"));
+            Servers.await(
+                    "nothing is held or noted",
+                    () -> servers.client.status().stream()
+                            .allMatch(range -> range.answers() && range.held() + range.decided() == 0));
+        }
+    }
+
+    @Test
+    void transfers_go_on_while_hosts_restart_and_one_is_replaced() {
+        try (Servers servers = new Servers(directory);
+                Transfers transfers = new Transfers(servers)) {
+            servers.client.split(servers.numbers("accounts"), "a5");
+            for (int id = 1; id <= 3; id++) {
+                servers.stop(id);
+                transfers.awaitMore();
+                servers.start(id);
+            }
+            servers.start(4);
+            Servers.await(
+                    "host 4 has joined",
+                    () -> servers.get(1).host().status().inTouch().contains(4));
+            servers.get(1).move(2, 3, 4).join();
+            servers.stop(3);
+            servers.get(1).host().retire(3).join();
+            transfers.awaitMore();
+            Servers.await(
+                    "all ranges have moved",
+                    () -> servers.client.status().stream()
+                            .allMatch(range -> range.hosts().equals(List.of(1, 2, 4))));
+        }
+    }
+
+    @Test
+    void a_large_range_splits_by_itself_and_all_is_there_after_a_restart() {
+        try (Servers servers = new Servers(directory, server -> server.splitBytes(1 << 20))) {
+            Table<Long, String> pages = servers.client.table("pages", Codec.int64(), Codec.utf8());
+            String text = "x".repeat(10_000);
+            for (long first = 0; first < 300; first += 50) {
+                LongStream keys = LongStream.range(first, first + 50);
+                List<Long> batch = keys.boxed().toList();
+                servers.client.transact(tx -> {
+                    batch.forEach(key -> tx.put(pages, key, key + text));
+                    return true;
+                });
+            }
+            Servers.await(
+                    "all ranges are small",
+                    () -> servers.client.status().stream()
+                            .allMatch(range -> range.answers() && range.bytes() <= 1 << 20 && !range.transferring()));
+            assertThat(servers.starts()).hasSizeGreaterThanOrEqualTo(3);
+
+            servers.stop(1, 2, 3);
+            servers.start(1, 2, 3);
+            assertThat(servers.client.<List<Table.Entry<Long, String>>>view(
+                            view -> view.scan(pages).toList()))
+                    .isEqualTo(LongStream.range(0, 300)
+                            .mapToObj(key -> new Table.Entry<>(key, key + text))
+                            .toList());
+        }
+    }
+
+    @Test
+    void busy_ranges_split_and_quiet_ones_merge_but_for_a_border_that_was_asked_for() {
+        try (Servers servers = new Servers(
+                directory, server -> server.splitLoad(10, Duration.ofMillis(1)).mergeAfter(Duration.ofSeconds(1)))) {
+            servers.client.split(servers.numbers("pinned"), "here");
+            try (Transfers transfers = new Transfers(servers)) {
+                Servers.await("a split", () -> servers.starts().size() > 2);
+                transfers.awaitMore();
+            }
+            Servers.await("merges", () -> servers.starts().equals(List.of("", "pinned/here")));
+        }
+    }
+
+    @Test
+    void settings_that_make_no_sense_are_named_together() {
+        RangeServer.Builder builder = RangeServer.on(PaxosHost.builder())
+                .replicas(0)
+                .splitBytes(64)
+                .splitLoad(0, Duration.ZERO)
+                .mergeAfter(Duration.ZERO);
+        assertThatThrownBy(builder::start)
+                .isInstanceOf(PaxosException.InvalidConfiguration.class)
+                .hasMessageContainingAll("replicas 0", "splitBytes 64", "splitLoad 0", "mergeAfter PT0S");
+    }
+}

@@ -1,0 +1,121 @@
+package dev.multipaxos.ranges;
+
+import static java.util.Objects.requireNonNull;
+
+import dev.multipaxos.Codec;
+import dev.multipaxos.Member;
+import dev.multipaxos.Membership;
+import dev.multipaxos.PaxosHost;
+import dev.multipaxos.Retention;
+import dev.multipaxos.storage.FileStorage;
+import dev.multipaxos.transport.netty.NettyTransport;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.BooleanSupplier;
+import java.util.function.UnaryOperator;
+import org.awaitility.Awaitility;
+
+/** Three servers with files and sockets of this machine, and a client of theirs. */
+final class Servers implements AutoCloseable {
+
+    /** No test waits for so long unless it fails. */
+    static final Duration LONG = Duration.ofSeconds(90);
+
+    final Ranges client;
+
+    private final Path directory;
+    private final UnaryOperator<RangeServer.Builder> settings;
+    private final List<String> addresses = freeAddresses(4);
+    private final Map<Integer, RangeServer> running = new TreeMap<>();
+
+    Servers(Path directory) {
+        this(directory, UnaryOperator.identity());
+    }
+
+    Servers(Path directory, UnaryOperator<RangeServer.Builder> settings) {
+        this.directory = directory;
+        this.settings = settings;
+        start(1, 2, 3);
+        client = client().start();
+    }
+
+    static List<String> freeAddresses(int count) {
+        List<ServerSocket> sockets = new ArrayList<>();
+        try {
+            while (sockets.size() < count) {
+                sockets.add(new ServerSocket(0, 1, InetAddress.getLoopbackAddress()));
+            }
+            for (ServerSocket socket : sockets) {
+                socket.close();
+            }
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        return sockets.stream()
+                .map(socket -> "127.0.0.1:" + socket.getLocalPort())
+                .toList();
+    }
+
+    Ranges.Builder client() {
+        return Ranges.builder()
+                .servers(addresses.subList(0, 3).toArray(String[]::new))
+                .deadline(LONG);
+    }
+
+    /** Starts founders, or with 4 one that joins them. */
+    void start(int... ids) {
+        for (int id : ids) {
+            PaxosHost.Builder host = PaxosHost.builder()
+                    .storage(FileStorage.at(directory.resolve("host-" + id)).withSegmentBytes(4 << 20))
+                    .transport(NettyTransport.tcp())
+                    .retention(Retention.defaults().withSnapshotEveryBytes(1 << 20));
+            if (id <= 3) {
+                host.member(
+                        id, Membership.of("1=" + addresses.get(0), "2=" + addresses.get(1), "3=" + addresses.get(2)));
+            } else {
+                host.join(new Member(id, addresses.get(id - 1)), addresses.get(0), addresses.get(1));
+            }
+            running.put(id, settings.apply(RangeServer.on(host)).start());
+        }
+    }
+
+    void stop(int... ids) {
+        for (int id : ids) {
+            requireNonNull(running.remove(id)).close();
+        }
+    }
+
+    RangeServer get(int id) {
+        return requireNonNull(running.get(id));
+    }
+
+    Table<String, Long> numbers(String name) {
+        return client.table(name, Codec.utf8(), Codec.int64());
+    }
+
+    List<String> starts() {
+        return client.status().stream().map(RangeStatus::start).toList();
+    }
+
+    static void await(String what, BooleanSupplier isTrue) {
+        Awaitility.await(what)
+                .pollInSameThread()
+                .pollInterval(Duration.ofMillis(20))
+                .atMost(LONG)
+                .until(isTrue::getAsBoolean);
+    }
+
+    @Override
+    public void close() {
+        client.close();
+        running.values().forEach(RangeServer::close);
+    }
+}
