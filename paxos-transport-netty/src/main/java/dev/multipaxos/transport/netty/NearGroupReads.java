@@ -163,7 +163,13 @@ final class NearGroupReads implements Route {
             owes = false;
         }
         boolean isOwn = queries.isAway(result.id());
-        queries.onResult(result);
+        if (isOwn && result.slot() == 0 && result.status() == ClientMessage.Status.OK) {
+            // It has executed nothing: the group may be moving there, and its state be still to come.
+            forgetHost();
+            giveUp(System.nanoTime());
+        } else {
+            queries.onResult(result);
+        }
         return isOwn;
     }
 
@@ -209,6 +215,7 @@ final class NearGroupReads implements Route {
     public void progress() {
         long now = System.nanoTime();
         if (now - racedNanos > RACE_EVERY_NANOS) {
+            endRace();
             race(now);
         }
     }
