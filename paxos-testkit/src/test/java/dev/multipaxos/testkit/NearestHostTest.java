@@ -1,0 +1,289 @@
+package dev.multipaxos.testkit;
+
+import static dev.multipaxos.testkit.Cluster.await;
+import static java.util.Objects.requireNonNull;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.multipaxos.Codec;
+import dev.multipaxos.Consistency;
+import dev.multipaxos.GroupType;
+import dev.multipaxos.PaxosException;
+import dev.multipaxos.PaxosGroup;
+import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.spi.Transport;
+import dev.multipaxos.testkit.Cluster.Counter;
+import dev.multipaxos.transport.netty.HostClient;
+import dev.multipaxos.transport.netty.NettyTransport;
+import dev.multipaxos.wire.ClientCodec;
+import dev.multipaxos.wire.ClientMessage;
+import dev.multipaxos.wire.WireException;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.Proxy;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Reads on the nearest host, with threads, files and sockets. A query answers with the host on which it has run. */
+class NearestHostTest {
+
+    private static final Duration NEVER = Duration.ofHours(1);
+
+    private final Hosts hosts;
+    private final Map<Integer, GroupType<Counter, Long, Long>> types = new HashMap<>();
+
+    /** These are never first to say where a group is. They do answer a call that is sent to them. */
+    private volatile Set<Integer> far = Set.of();
+
+    /** No answer to a call comes from these. They do say where a group is, unless they are far too. */
+    private volatile Set<Integer> mute = Set.of();
+
+    /** These answer from slot 0, as a host does to which a group is moving. */
+    private volatile Set<Integer> empty = Set.of();
+
+    NearestHostTest(@TempDir Path directory) {
+        this.hosts = new Hosts(directory);
+    }
+
+    @AfterEach
+    void close() {
+        hosts.close();
+    }
+
+    private void start(int... ids) {
+        for (int id : ids) {
+            GroupType<Counter, Long, Long> type = GroupType.of(
+                    "where",
+                    name -> new Counter() {
+                        @Override
+                        public Long query(Long ignored) {
+                            return (long) id;
+                        }
+                    },
+                    Codec.int64(),
+                    Codec.int64());
+            types.put(id, type);
+            hosts.settings = host -> host.types(type).transport(transport(id));
+            hosts.start(id);
+        }
+    }
+
+    private Transport transport(int id) {
+        Transport real = NettyTransport.tcp();
+        InvocationHandler spoils = (proxy, method, arguments) -> {
+            if (method.getName().equals("sendToClient")) {
+                ClientMessage message = decode((Bytes) arguments[1], (Bytes) arguments[2]);
+                if ((message instanceof ClientMessage.Located && far.contains(id))
+                        || (message instanceof ClientMessage.Routed && mute.contains(id))) {
+                    return true;
+                } else if (empty.contains(id)
+                        && message instanceof ClientMessage.Routed routed
+                        && ClientCodec.decode(routed.frame()) instanceof ClientMessage.QueryResult result) {
+                    var early = new ClientMessage.QueryResult(result.id(), result.status(), result.payload(), 0);
+                    arguments[1] = ClientCodec.routedHead(routed.group(), ClientCodec.head(early), result.payload());
+                    arguments[2] = result.payload();
+                }
+            }
+            return method.invoke(real, arguments);
+        };
+        return (Transport)
+                Proxy.newProxyInstance(Transport.class.getClassLoader(), new Class<?>[] {Transport.class}, spoils);
+    }
+
+    private static ClientMessage decode(Bytes head, Bytes body) throws WireException {
+        byte[] frame = ByteBuffer.allocate(head.length() + body.length())
+                .put(head.toArray())
+                .put(body.toArray())
+                .array();
+        return ClientCodec.decode(Bytes.wrap(frame, 0, frame.length));
+    }
+
+    private PaxosGroup<Counter, Long, Long> create(int replicas) {
+        GroupType<Counter, Long, Long> type = requireNonNull(types.get(1));
+        return hosts.get(1).create(type, "alice", replicas).join();
+    }
+
+    /** Starts three hosts with a group on all of them, which host 1 leads. */
+    private void found() {
+        start(1, 2, 3);
+        var group = create(3);
+        group.propose(1L).join();
+        group.prefer(1).join();
+        await(() -> hosts.get(1).status().leading() == 1
+                && IntStream.of(2, 3).allMatch(id -> hosts.get(id).status().groups() == 1));
+        types.forEach((id, type) -> hosts.get(id)
+                .group(type, "alice")
+                .read(Consistency.LINEARIZABLE, counter -> counter.sum)
+                .join());
+    }
+
+    private HostClient.Builder through(int host) {
+        return HostClient.builder().servers(hosts.address(host)).deadline(Cluster.LONG);
+    }
+
+    private static HostClient.Group<Long, Long> alice(HostClient client) {
+        return client.group("alice", Codec.int64(), Codec.int64());
+    }
+
+    private static void awaitReadsOn(long host, HostClient client) {
+        await(() -> alice(client).readNearest(0L).join() == host);
+    }
+
+    @Test
+    void reads_go_to_the_host_that_answers_first_and_other_calls_to_the_leader() {
+        found();
+        far = Set.of(1, 2);
+        try (HostClient client = through(3).start()) {
+            awaitReadsOn(3, client);
+            assertThat(Hosts.all(50, i -> alice(client).readNearest(0L))).containsOnly(3L);
+            assertThat(alice(client).propose(1L).join()).isEqualTo(2);
+            await(() -> alice(client).read(Consistency.LOCAL, 0L).join() == 1);
+            assertThat(alice(client).readNearest(0L).join()).isEqualTo(3);
+
+            far = Set.of(1, 3);
+
+            awaitReadsOn(2, client);
+        }
+    }
+
+    @Test
+    void reads_go_on_when_their_host_dies_and_without_a_majority() {
+        found();
+        far = Set.of(2, 3);
+        try (HostClient client = through(1).retryInterval(NEVER).start()) {
+            awaitReadsOn(1, client);
+            far = Set.of(1, 2);
+            awaitReadsOn(3, client);
+            mute = Set.of(3);
+            CompletableFuture<Long> open = alice(client).readNearest(0L);
+            far = Set.of(2, 3);
+
+            hosts.stop(3);
+
+            assertThat(open.join()).isEqualTo(1);
+            far = Set.of(1, 3);
+            awaitReadsOn(2, client);
+
+            hosts.stop(1, 2);
+            start(2);
+
+            try (HostClient late = through(2).start()) {
+                assertThat(alice(late).readNearest(0L).join()).isEqualTo(2);
+            }
+            far = Set.of();
+            assertThat(alice(client).readNearest(0L).join()).isEqualTo(2);
+        }
+    }
+
+    @Test
+    void a_host_that_wins_every_race_and_answers_no_read_is_left_out() {
+        found();
+        far = Set.of(1, 2);
+        try (HostClient client = through(3).start()) {
+            awaitReadsOn(3, client);
+
+            mute = Set.of(3);
+
+            assertThat(alice(client).readNearest(0L).join()).isNotEqualTo(3);
+        }
+    }
+
+    @Test
+    void a_read_leaves_a_silent_host_within_a_deadline_that_is_shorter_than_the_retry_interval() {
+        found();
+        far = Set.of(1, 3);
+        try (HostClient client = through(2).retryInterval(NEVER).start()) {
+            awaitReadsOn(2, client);
+            far = Set.of(1, 2);
+            awaitReadsOn(3, client);
+
+            mute = Set.of(3);
+            far = Set.of(1, 3);
+
+            assertThat(alice(client).readNearest(0L, Duration.ofSeconds(8)).join())
+                    .isEqualTo(2);
+        }
+    }
+
+    @Test
+    void reads_follow_a_group_that_moves_and_an_idle_client_lets_it_rest() {
+        start(1, 2, 3);
+        var group = create(1);
+        try (HostClient client = through(1).start()) {
+            alice(client).propose(1L).join();
+            int home = alice(client).readNearest(0L).join().intValue();
+            int other = home % 3 + 1;
+
+            group.move(home, other).join();
+            await(() -> hosts.get(home).status().groups() == 0);
+
+            assertThat(alice(client).readNearest(0L).join()).isEqualTo(other);
+            await(() -> hosts.get(other).status().resting() == 1);
+            assertThat(alice(client).readNearest(0L).join()).isEqualTo(other);
+        }
+    }
+
+    @Test
+    void a_host_that_has_executed_nothing_leaves_the_read_to_the_leader() {
+        found();
+        far = Set.of(1, 2);
+        try (HostClient client = through(3).start()) {
+            awaitReadsOn(3, client);
+
+            empty = Set.of(3);
+
+            awaitReadsOn(1, client);
+        }
+    }
+
+    @Test
+    void reads_fail_while_there_is_no_such_group_and_find_a_later_one() {
+        found();
+        try (HostClient client = through(2).start()) {
+            alice(client).readNearest(0L).join();
+            assertThat(alice(client).propose(1L).join()).isEqualTo(2);
+            hosts.get(1).remove("alice").join();
+            await(() ->
+                    IntStream.of(1, 2, 3).allMatch(id -> hosts.get(id).status().groups() == 0));
+
+            assertThatThrownBy(alice(client).readNearest(0L)::join).hasCauseInstanceOf(PaxosException.NotHere.class);
+
+            create(3).propose(1L).join();
+            assertThat(alice(client).readNearest(0L).join()).isBetween(1L, 3L);
+            assertThat(alice(client).propose(5L).join()).isEqualTo(6);
+        }
+    }
+
+    @Test
+    void reads_end_with_their_deadline_and_with_the_client() {
+        CompletableFuture<Long> open;
+        try (HostClient client = through(1).start()) {
+            assertThatThrownBy(() -> alice(client).readNearest(0L, Duration.ZERO))
+                    .isInstanceOf(IllegalArgumentException.class);
+            assertThatThrownBy(alice(client).readNearest(0L, Duration.ofMillis(1))::join)
+                    .hasCauseInstanceOf(PaxosException.Unavailable.class);
+            open = alice(client).readNearest(0L);
+        }
+        assertThatThrownBy(open::join).hasCauseInstanceOf(PaxosException.NodeStopped.class);
+    }
+
+    @Test
+    void founders_and_hosts_that_join_say_where_others_reach_them() {
+        hosts.start(1, 2);
+        hosts.settings = host -> host.bind(hosts.address(5));
+        hosts.start(3);
+        assertThat(hosts.get(1).address()).isEqualTo(hosts.address(1));
+        assertThat(hosts.get(3).address()).isEqualTo(hosts.address(3));
+        hosts.stop(3);
+        start(3, 4);
+        assertThat(hosts.get(4).address()).isEqualTo(hosts.address(4));
+    }
+}
