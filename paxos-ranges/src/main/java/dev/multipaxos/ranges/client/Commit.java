@@ -2,6 +2,7 @@ package dev.multipaxos.ranges.client;
 
 import static java.util.Objects.requireNonNull;
 import static java.util.concurrent.CompletableFuture.completedFuture;
+import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import com.google.protobuf.ByteString;
 import dev.multipaxos.PaxosException;
@@ -118,7 +119,7 @@ final class Commit {
         return Futures.all(prepares)
                 .exceptionally(failure -> {
                     client.finishLater(client.settlement.abort(participants, transaction));
-                    return notCommitted(failure);
+                    throw notCommitted(failure);
                 })
                 .thenCompose(prepared -> {
                     Optional<Outcome> refusal = refusal(prepared);
@@ -172,7 +173,9 @@ final class Commit {
                 .filter(one -> one.answer().getStatus() == Status.OK)
                 .map(Outcome::range)
                 .toList();
-        return client.settlement.abort(holding, transaction).exceptionally(Commit::notCommitted);
+        return client.settlement
+                .abort(holding, transaction)
+                .exceptionallyCompose(failure -> failedFuture(notCommitted(failure)));
     }
 
     private CompletableFuture<Outcome> propose(int range, Request.Builder command) {
@@ -192,13 +195,12 @@ final class Commit {
                 .findFirst();
     }
 
-    /** Fails so that the caller knows that nothing was written, whatever has become of a command that commits nothing. */
-    static <T> T notCommitted(Throwable failure) {
+    /** {@return the failure of a command that commits nothing, so that the caller knows that nothing was written} */
+    static RuntimeException notCommitted(Throwable failure) {
         Throwable cause = Futures.cause(failure);
-        if (cause instanceof PaxosException known && known.mayHaveBeenApplied()) {
-            throw new PaxosException.Unavailable(
-                    "nothing was written, as a range did not answer: " + known.getMessage());
-        }
-        throw new CompletionException(cause);
+        return cause instanceof PaxosException known && known.mayHaveBeenApplied()
+                ? new PaxosException.Unavailable(
+                        "nothing was written, as a range did not answer: " + known.getMessage())
+                : new CompletionException(cause);
     }
 }

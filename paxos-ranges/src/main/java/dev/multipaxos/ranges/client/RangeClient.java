@@ -1,6 +1,7 @@
 package dev.multipaxos.ranges.client;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
+import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import com.google.protobuf.ByteString;
 import dev.multipaxos.ranges.proto.RangesProto.Answer;
@@ -97,7 +98,7 @@ public final class RangeClient {
         SharedCall<Answer> hearing = hearings.computeIfAbsent(range, key -> new SharedCall<>());
         return hearing.join(
                 () -> caller.proposeTimed(range, Request.newBuilder().setHear(Nothing.getDefaultInstance()))
-                        .exceptionally(Commit::notCommitted)
+                        .exceptionallyCompose(failure -> failedFuture(Commit.notCommitted(failure)))
                         .whenComplete((answer, failure) -> hearings.remove(range, hearing)));
     }
 

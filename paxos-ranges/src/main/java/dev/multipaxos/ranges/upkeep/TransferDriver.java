@@ -61,9 +61,12 @@ final class TransferDriver {
     CompletableFuture<Void> run() {
         long id = transfer.getId();
         return (transfer.getSwitched() ? Futures.done() : handOver())
-                .thenCompose(opened -> step(GroupNames.DIRECTORY, Request.newBuilder().setSwitch(id)))
-                .thenCompose(switched -> step(transfer.getFrom(), Request.newBuilder().setDrop(id)))
-                .thenCompose(dropped -> step(GroupNames.DIRECTORY, Request.newBuilder().setEnd(id)))
+                .thenCompose(opened ->
+                        step(GroupNames.DIRECTORY, Request.newBuilder().setSwitch(id)))
+                .thenCompose(switched ->
+                        step(transfer.getFrom(), Request.newBuilder().setDrop(id)))
+                .thenCompose(dropped ->
+                        step(GroupNames.DIRECTORY, Request.newBuilder().setEnd(id)))
                 .thenRun(() -> LOG.info(
                         "{} has gone from range {} to range {}",
                         Span.of(transfer.getKeys()),
@@ -75,7 +78,8 @@ final class TransferDriver {
     private CompletableFuture<Void> handOver() {
         token = caller.groups().random();
         return hosting.create(transfer.getTo())
-                .thenCompose(created -> step(transfer.getTo(), Request.newBuilder().setExpect(arrival())))
+                .thenCompose(
+                        created -> step(transfer.getTo(), Request.newBuilder().setExpect(arrival())))
                 .thenCompose(expected -> unlessDone(expected, () -> {
                     token = expected.getToken();
                     copied = expected.getTimestamp();
@@ -92,10 +96,14 @@ final class TransferDriver {
     }
 
     private CompletableFuture<Void> copy(Export.Builder export) {
-        return caller.read(transfer.getFrom(), Groups.Reach.LINEARIZABLE, Request.newBuilder().setExport(export))
+        return caller.read(
+                        transfer.getFrom(),
+                        Groups.Reach.LINEARIZABLE,
+                        Request.newBuilder().setExport(export))
                 .thenApply(this::answered)
                 .thenCompose(piece -> unlessDone(
-                        piece, () -> piece.getStatus() == Status.HELD ? drain(piece.getHolder()) : send(export, piece)));
+                        piece,
+                        () -> piece.getStatus() == Status.HELD ? drain(piece.getHolder()) : send(export, piece)));
     }
 
     /** Only what was so when a round began is sure to be in it, since its pieces are read one after the other. */
@@ -106,9 +114,11 @@ final class TransferDriver {
         Arrival.Builder arrival = arrival().addAllVersions(piece.getVersionsList());
         if (piece.hasRest()) {
             long pauseNanos = piece.getDrained() ? 0 : piece.getSerializedSize() * NANOS_PER_BYTE;
-            return receive(arrival, () -> caller.groups()
-                    .sleep(pauseNanos)
-                    .thenCompose(slept -> copy(export.setAfter(piece.getRest()))));
+            return receive(
+                    arrival,
+                    () -> caller.groups()
+                            .sleep(pauseNanos)
+                            .thenCompose(slept -> copy(export.setAfter(piece.getRest()))));
         }
         if (first.getDrained()) {
             return step(transfer.getTo(), Request.newBuilder().setOpen(arrival)).thenAccept(opened -> {});
