@@ -1,7 +1,7 @@
 package dev.multipaxos.testkit.history;
 
 import dev.multipaxos.testkit.history.Graph.Arrow;
-import dev.multipaxos.testkit.history.Graph.Type;
+import dev.multipaxos.testkit.history.Graph.Cause;
 import dev.multipaxos.testkit.history.KeyHistory.Seen;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -63,7 +63,7 @@ final class Absences {
             graph.add(
                     read.by(),
                     presence.writer(),
-                    Type.READ_WRITE,
+                    Cause.READ_WRITE,
                     (a, b) -> read.told() + ", and must come before T" + presence.deleter()
                             + " deleted it: so also before T" + b + " wrote it");
             return true;
@@ -72,7 +72,7 @@ final class Absences {
             graph.add(
                     presence.deleter(),
                     read.by(),
-                    Type.WRITE_READ,
+                    Cause.WRITE_READ,
                     (a, b) -> read.told() + ", and must come after T" + presence.writer() + " wrote it: so also after T"
                             + a + " deleted it");
             return true;

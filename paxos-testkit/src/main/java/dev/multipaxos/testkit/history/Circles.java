@@ -2,7 +2,7 @@ package dev.multipaxos.testkit.history;
 
 import dev.multipaxos.testkit.history.Anomaly.Kind;
 import dev.multipaxos.testkit.history.Graph.Arrow;
-import dev.multipaxos.testkit.history.Graph.Type;
+import dev.multipaxos.testkit.history.Graph.Cause;
 import dev.multipaxos.testkit.history.TransactionChecker.Order;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -17,9 +17,9 @@ import org.jspecify.annotations.Nullable;
 /** Finds the shortest circle of the gravest kind in a graph, and tells it. Whether there is one is always decided. */
 final class Circles {
 
-    private static final Set<Type> ALL = EnumSet.allOf(Type.class);
-    private static final Set<Type> WRITES = EnumSet.of(Type.WRITE_WRITE, Type.TIME, Type.ONWARD);
-    private static final Set<Type> NONE_MISSED = EnumSet.complementOf(EnumSet.of(Type.READ_WRITE));
+    private static final Set<Cause> ALL = EnumSet.allOf(Cause.class);
+    private static final Set<Cause> WRITES = EnumSet.of(Cause.WRITE_WRITE, Cause.TIME, Cause.ONWARD);
+    private static final Set<Cause> NONE_MISSED = EnumSet.complementOf(EnumSet.of(Cause.READ_WRITE));
 
     // The shortest takes a search from each node, which is too much for a large tangle: then the best so far has to do.
     private static final long STEPS_LEAST = 1_000_000;
@@ -27,15 +27,15 @@ final class Circles {
 
     private final Graph graph;
     private final int[] component;
-    private final Type opening;
-    private final Set<Type> others;
+    private final Cause opening;
+    private final Set<Cause> others;
 
     private final int[] searchedFrom; // 1 + the start of the last search that reached a node
     private final int[] length; // in transactions, from that start
     private final @Nullable Arrow[] reachedBy;
     private long steps;
 
-    private Circles(Graph graph, int[] component, Type opening, Set<Type> others) {
+    private Circles(Graph graph, int[] component, Cause opening, Set<Cause> others) {
         this.graph = graph;
         this.component = component;
         this.opening = opening;
@@ -50,24 +50,24 @@ final class Circles {
         if (tangles == null) {
             return null;
         }
-        List<Arrow> circle = shortest(graph, graph.components(WRITES), Type.WRITE_WRITE, WRITES);
+        List<Arrow> circle = shortest(graph, graph.components(WRITES), Cause.WRITE_WRITE, WRITES);
         if (circle.isEmpty()) {
-            circle = shortest(graph, graph.components(NONE_MISSED), Type.WRITE_READ, NONE_MISSED);
+            circle = shortest(graph, graph.components(NONE_MISSED), Cause.WRITE_READ, NONE_MISSED);
         }
         if (circle.isEmpty()) {
-            circle = shortest(graph, tangles, Type.READ_WRITE, NONE_MISSED);
+            circle = shortest(graph, tangles, Cause.READ_WRITE, NONE_MISSED);
         }
         if (circle.isEmpty()) {
-            circle = shortest(graph, tangles, Type.READ_WRITE, ALL);
+            circle = shortest(graph, tangles, Cause.READ_WRITE, ALL);
         }
         return tell(history, circle, order);
     }
 
-    private static List<Arrow> shortest(Graph graph, int @Nullable [] component, Type opening, Set<Type> others) {
+    private static List<Arrow> shortest(Graph graph, int @Nullable [] component, Cause opening, Set<Cause> others) {
         return component == null ? List.of() : new Circles(graph, component, opening, others).shortest();
     }
 
-    /** Unless it wants a single missed write, the first search that takes a step finds a circle. */
+    /** Unless it wants a single missed write, the first search that gets past its start finds a circle, within the steps. */
     private List<Arrow> shortest() {
         Deque<Integer> starts = new ArrayDeque<>();
         for (int node = 0; node < graph.nodes() && !graph.isJunction(node); node++) {
@@ -97,11 +97,11 @@ final class Circles {
         while (!queue.isEmpty() && length[queue.element()] < shorterThan) {
             int node = queue.remove();
             for (Arrow arrow = graph.firstFrom(node); arrow != null; arrow = arrow.next) {
-                boolean allowed = node == start ? arrow.type == opening : others.contains(arrow.type);
+                steps++;
+                boolean allowed = node == start ? arrow.cause == opening : others.contains(arrow.cause);
                 if (!allowed || component[arrow.to] != component[start]) {
                     continue;
                 }
-                steps++;
                 if (arrow.to == start) {
                     return closedBy(arrow);
                 }
@@ -126,7 +126,7 @@ final class Circles {
         List<Arrow> circle = new ArrayList<>();
         Arrow arrow = last;
         while (true) {
-            if (arrow.type != Type.ONWARD) {
+            if (arrow.cause != Cause.ONWARD) {
                 circle.add(arrow);
             }
             if (arrow.from == last.to) {
@@ -142,14 +142,16 @@ final class Circles {
         List<String> lines = new ArrayList<>();
         for (int i = 0; i < involved.length; i++) {
             int to = involved[(i + 1) % involved.length];
-            lines.add("T" + involved[i] + " -> T" + to + ": " + circle.get(i).reason.between(involved[i], to));
+            lines.add("T" + involved[i] + " -> T" + to + ": "
+                    + circle.get(i).reason.between(involved[i], to));
         }
-        long missed = circle.stream().filter(arrow -> arrow.type == Type.READ_WRITE).count();
+        long missed =
+                circle.stream().filter(arrow -> arrow.cause == Cause.READ_WRITE).count();
         Kind kind;
         if (missed > 0) {
             kind = missed == 1 ? Kind.G_SINGLE : Kind.G2;
         } else {
-            kind = circle.get(0).type == Type.WRITE_READ ? Kind.G1C : Kind.G0;
+            kind = circle.get(0).cause == Cause.WRITE_READ ? Kind.G1C : Kind.G0;
         }
         return history.anomaly(kind, order, String.join("\n  ", lines), involved);
     }

@@ -1,7 +1,7 @@
 package dev.multipaxos.testkit.history;
 
+import dev.multipaxos.testkit.history.Graph.Cause;
 import dev.multipaxos.testkit.history.Graph.Reason;
-import dev.multipaxos.testkit.history.Graph.Type;
 import dev.multipaxos.testkit.history.TransactionChecker.Order;
 import java.util.ArrayList;
 import java.util.List;
@@ -61,7 +61,7 @@ final class Dependencies {
         int firstEnd = graph.nodes();
         for (int place = 0; place < precedence.places(); place++) {
             int end = graph.addJunction();
-            graph.add(precedence.at(place), end, Type.TIME, reason);
+            graph.add(precedence.at(place), end, Cause.TIME, reason);
             if (!precedence.beginsRow(place)) {
                 graph.addOnward(end - 1, end);
             }

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class Graph {
 
-    enum Type {
+    enum Cause {
         WRITE_WRITE,
         WRITE_READ,
         READ_WRITE,
@@ -27,14 +27,14 @@ final class Graph {
     static final class Arrow {
         final int from;
         final int to;
-        final Type type;
+        final Cause cause;
         final Reason reason;
         final @Nullable Arrow next; // from the same node
 
-        private Arrow(int from, int to, Type type, Reason reason, @Nullable Arrow next) {
+        private Arrow(int from, int to, Cause cause, Reason reason, @Nullable Arrow next) {
             this.from = from;
             this.to = to;
-            this.type = type;
+            this.cause = cause;
             this.reason = reason;
             this.next = next;
         }
@@ -85,19 +85,19 @@ final class Graph {
     }
 
     /** The order within a transaction is no business of the graph: an arrow to itself is left out. */
-    void add(int from, int to, Type type, Reason reason) {
+    void add(int from, int to, Cause cause, Reason reason) {
         if (from != to) {
-            first[from] = new Arrow(from, to, type, reason, first[from]);
+            first[from] = new Arrow(from, to, cause, reason, first[from]);
             arrows++;
         }
     }
 
     void addOnward(int junction, int to) {
-        add(junction, to, Type.ONWARD, (a, b) -> "");
+        add(junction, to, Cause.ONWARD, (a, b) -> "");
     }
 
     /** {@return for each node a number that it shares with those on a circle of such arrows with it; null if there is no circle} */
-    int @Nullable [] components(Set<Type> types) {
+    int @Nullable [] components(Set<Cause> causes) {
         // Tarjan's search, with a stack of its own: a path may be as long as the history.
         int[] found = new int[nodes]; // when, from 1
         int[] low = new int[nodes];
@@ -121,7 +121,7 @@ final class Graph {
                 Arrow arrow = untried[node];
                 if (arrow != null) {
                     untried[node] = arrow.next;
-                    if (types.contains(arrow.type) && component[arrow.to] == 0) {
+                    if (causes.contains(arrow.cause) && component[arrow.to] == 0) {
                         if (found[arrow.to] == 0) {
                             path[++depth] = arrow.to;
                         } else {

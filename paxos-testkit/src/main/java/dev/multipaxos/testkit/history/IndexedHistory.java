@@ -83,7 +83,8 @@ final class IndexedHistory {
         Written same = value == null ? null : key.byValue.putIfAbsent(value, written);
         if (same != null && (!valuesMayRepeat || isUnknown(t) || isUnknown(same.by))) {
             throw refusal(
-                    value + " is written to " + key.name + " twice, so a read does not tell which write it saw; give each"
+                    value + " is written to " + key.name
+                            + " twice, so a read does not tell which write it saw; give each"
                             + " write a value of its own, also in a new attempt",
                     same.by,
                     t);
@@ -182,7 +183,8 @@ final class IndexedHistory {
     @Nullable
     Anomaly unfounded(int reader, Step<?, ?> read, Object value, @Nullable Written written) {
         if (written == null) {
-            return anomaly(Kind.NEVER_WRITTEN, "T" + reader + " " + read + ", but nobody wrote " + value + " there", reader);
+            return anomaly(
+                    Kind.NEVER_WRITTEN, "T" + reader + " " + read + ", but nobody wrote " + value + " there", reader);
         }
         if (get(written.by).status() == Status.ABORTED) {
             return anomaly(
@@ -199,12 +201,11 @@ final class IndexedHistory {
     }
 
     Anomaly anomaly(Kind kind, Order needs, String why, int... involved) {
-        String under =
-                switch (needs) {
-                    case ANY -> "";
-                    case CLIENT -> " (needs the order of a client)";
-                    case REAL_TIME -> " (strict: needs real time)";
-                };
+        String under = switch (needs) {
+            case ANY -> "";
+            case CLIENT -> " (needs the order of a client)";
+            case REAL_TIME -> " (strict: needs real time)";
+        };
         List<Transaction<?, ?>> those = new ArrayList<>();
         Arrays.stream(involved).distinct().forEach(t -> those.add(get(t)));
         return new Anomaly(kind, needs, those, kind.title() + under + ":\n  " + why + listed(involved));

@@ -1,7 +1,7 @@
 package dev.multipaxos.testkit.history;
 
 import dev.multipaxos.testkit.history.Anomaly.Kind;
-import dev.multipaxos.testkit.history.Graph.Type;
+import dev.multipaxos.testkit.history.Graph.Cause;
 import dev.multipaxos.testkit.history.KeyHistory.Seen;
 import dev.multipaxos.testkit.history.KeyHistory.Written;
 import java.util.ArrayList;
@@ -88,8 +88,8 @@ final class ListArrows {
         if (longest != null && index < order.size()) {
             return history.anomaly(
                     Kind.INCOMPATIBLE_ORDER,
-                    longest.told() + " and " + read.told() + ": at index " + index + " one has " + order.get(index).value
-                            + ", the other " + element,
+                    longest.told() + " and " + read.told() + ": at index " + index + " one has "
+                            + order.get(index).value + ", the other " + element,
                     longest.by(),
                     read.by());
         }
@@ -123,7 +123,11 @@ final class ListArrows {
                         last.by,
                         read.by());
             }
-            graph.add(last.by, read.by(), Type.WRITE_READ, (a, b) -> "T" + a + " appended " + last.value + ", and " + read.told());
+            graph.add(
+                    last.by,
+                    read.by(),
+                    Cause.WRITE_READ,
+                    (a, b) -> "T" + a + " appended " + last.value + ", and " + read.told());
         }
         if (found < order.size()) {
             drawMissed(read, order.get(found));
@@ -153,7 +157,11 @@ final class ListArrows {
         for (Seen read : readAll) {
             Written own = unread.get(read.by());
             if (own == null) {
-                graph.add(read.by(), junction, Type.READ_WRITE, (a, b) -> missed(read, Objects.requireNonNull(unread.get(b))));
+                graph.add(
+                        read.by(),
+                        junction,
+                        Cause.READ_WRITE,
+                        (a, b) -> missed(read, Objects.requireNonNull(unread.get(b))));
             } else if (first == null) { // the junction would lead it back to itself
                 first = own;
                 unread.values().forEach(written -> drawMissed(read, written));
@@ -167,13 +175,13 @@ final class ListArrows {
         graph.add(
                 earlier.by,
                 later.by,
-                Type.WRITE_WRITE,
+                Cause.WRITE_WRITE,
                 (a, b) -> "T" + a + " appended " + earlier.value + " to " + key.name + " before T" + b + " appended "
                         + later.value + (later.position < 0 ? ", which no read shows" : ""));
     }
 
     private void drawMissed(Seen read, Written written) {
-        graph.add(read.by(), written.by, Type.READ_WRITE, (a, b) -> missed(read, written));
+        graph.add(read.by(), written.by, Cause.READ_WRITE, (a, b) -> missed(read, written));
     }
 
     private static String missed(Seen read, Written written) {

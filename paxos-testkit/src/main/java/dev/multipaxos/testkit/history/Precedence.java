@@ -58,7 +58,8 @@ final class Precedence {
 
     String reason(int earlier, int later) {
         return "T" + earlier + " ended at " + history.get(earlier).end() + ", before T" + later
-                + (byClient ? " of the same client" : "") + " began at " + history.get(later).begin();
+                + (byClient ? " of the same client" : "") + " began at "
+                + history.get(later).begin();
     }
 
     private int compare(int t, int row, long time) {

@@ -2,7 +2,7 @@ package dev.multipaxos.testkit.history;
 
 import dev.multipaxos.testkit.history.Absences.Presence;
 import dev.multipaxos.testkit.history.Anomaly.Kind;
-import dev.multipaxos.testkit.history.Graph.Type;
+import dev.multipaxos.testkit.history.Graph.Cause;
 import dev.multipaxos.testkit.history.KeyHistory.Seen;
 import dev.multipaxos.testkit.history.KeyHistory.Written;
 import java.util.ArrayList;
@@ -23,7 +23,8 @@ final class RegisterArrows {
     private final List<Written> order = new ArrayList<>(); // the last write of each transaction that counts
     private final List<Presence> presences = new ArrayList<>(); // those that a deletion ended
     private @Nullable Written presentSince; // the write after which it was never absent again
-    private final Map<Integer, Written> foundSince = new HashMap<>(); // for each writer that found a value, the same until then
+    private final Map<Integer, Written> foundSince =
+            new HashMap<>(); // for each writer that found a value, the same until then
 
     RegisterArrows(IndexedHistory history, KeyHistory key, Graph graph, Absences absences) {
         this.history = history;
@@ -57,7 +58,7 @@ final class RegisterArrows {
                 graph.add(
                         before.by,
                         written.by,
-                        Type.WRITE_WRITE,
+                        Cause.WRITE_WRITE,
                         (a, b) -> told(before) + " at a lower timestamp than " + told(written));
             }
             trackPresence(written);
@@ -111,9 +112,12 @@ final class RegisterArrows {
         }
         if (!written.isLast) {
             return history.anomaly(
-                    Kind.G1B, read.told() + ", which T" + written.by + " wrote and then replaced", written.by, read.by());
+                    Kind.G1B,
+                    read.told() + ", which T" + written.by + " wrote and then replaced",
+                    written.by,
+                    read.by());
         }
-        graph.add(written.by, read.by(), Type.WRITE_READ, (a, b) -> told(written) + ", and T" + b + " read that");
+        graph.add(written.by, read.by(), Cause.WRITE_READ, (a, b) -> told(written) + ", and T" + b + " read that");
         if (written.position + 1 < order.size()) {
             drawMissed(read, order.get(written.position + 1));
         }
@@ -132,7 +136,7 @@ final class RegisterArrows {
     }
 
     private void drawMissed(Seen read, Written written) {
-        graph.add(read.by(), written.by, Type.READ_WRITE, (a, b) -> read.told() + " before " + told(written));
+        graph.add(read.by(), written.by, Cause.READ_WRITE, (a, b) -> read.told() + " before " + told(written));
     }
 
     private String told(Written written) {

@@ -166,10 +166,13 @@ final class Replay {
         if (cell.writer < 0) {
             return history.anomaly(Kind.WRONG_READ, why + ": nobody has written it yet", t);
         }
-        boolean missesOwn = cell.writer == t
-                && (!key.isList || !seen.contains(cell.elements.get(cell.elements.size() - 1)));
+        boolean missesOwn =
+                cell.writer == t && (!key.isList || !seen.contains(cell.elements.get(cell.elements.size() - 1)));
         return history.anomaly(
-                missesOwn ? Kind.OWN_WRITES : Kind.WRONG_READ, why + ", last written by T" + cell.writer, cell.writer, t);
+                missesOwn ? Kind.OWN_WRITES : Kind.WRONG_READ,
+                why + ", last written by T" + cell.writer,
+                cell.writer,
+                t);
     }
 
     private @Nullable Anomaly outOfOrder(Order order) {

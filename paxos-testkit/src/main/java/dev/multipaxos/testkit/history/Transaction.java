@@ -42,20 +42,19 @@ public record Transaction<K, V>(
         Objects.requireNonNull(timestamp, "timestamp; say OptionalLong.empty() if there is none");
         steps = List.copyOf(steps);
         if (status != Status.UNKNOWN && end < begin) {
-            throw new IllegalArgumentException("the transaction " + steps + " of client " + client + " began at " + begin
-                    + " and cannot have ended at " + end + "; take both times from one clock that never falls");
+            throw new IllegalArgumentException("the transaction " + steps + " of client " + client + " began at "
+                    + begin + " and cannot have ended at " + end + "; take both times from one clock that never falls");
         }
     }
 
     /** {@return as in {@code client 2 [12, 15] committed @7: read x = [1], append 2 to x}} */
     @Override
     public String toString() {
-        String outcome =
-                switch (status) {
-                    case COMMITTED -> end + "] committed";
-                    case ABORTED -> end + "] aborted";
-                    case UNKNOWN -> "] unknown";
-                };
+        String outcome = switch (status) {
+            case COMMITTED -> end + "] committed";
+            case ABORTED -> end + "] aborted";
+            case UNKNOWN -> "] unknown";
+        };
         List<String> said = new ArrayList<>();
         steps.forEach(step -> said.add(step.toString()));
         return "client " + client + " [" + begin + ", " + outcome

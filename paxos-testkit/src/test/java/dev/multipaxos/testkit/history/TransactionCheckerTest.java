@@ -1,0 +1,280 @@
+package dev.multipaxos.testkit.history;
+
+import static dev.multipaxos.testkit.history.Step.append;
+import static dev.multipaxos.testkit.history.Step.read;
+import static dev.multipaxos.testkit.history.Step.write;
+import static dev.multipaxos.testkit.history.Transaction.Status.ABORTED;
+import static dev.multipaxos.testkit.history.Transaction.Status.COMMITTED;
+import static dev.multipaxos.testkit.history.Transaction.Status.UNKNOWN;
+import static dev.multipaxos.testkit.history.TransactionChecker.byDependencies;
+import static dev.multipaxos.testkit.history.TransactionChecker.byTimestamps;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
+
+import dev.multipaxos.testkit.history.Anomaly.Kind;
+import dev.multipaxos.testkit.history.Transaction.Status;
+import dev.multipaxos.testkit.history.TransactionChecker.Order;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import org.junit.jupiter.api.Test;
+
+/** Each anomaly beside a history that differs little and is right; and what the checker refuses. */
+class TransactionCheckerTest {
+
+    @Test
+    void two_that_each_miss_the_write_of_the_other_are_told_arrow_by_arrow() {
+        List<Transaction<String, Integer>> history = List.of(
+                new Transaction<>(
+                        1,
+                        10,
+                        20,
+                        Status.COMMITTED,
+                        OptionalLong.empty(),
+                        List.of(Step.readList("x", List.of()), Step.append("y", 1))),
+                new Transaction<>(
+                        2,
+                        12,
+                        22,
+                        Status.COMMITTED,
+                        OptionalLong.empty(),
+                        List.of(Step.readList("y", List.of()), Step.append("x", 2))));
+
+        Optional<Anomaly> anomaly = TransactionChecker.byDependencies(history, Order.REAL_TIME);
+
+        assertThat(anomaly.orElseThrow()).hasToString("""
+                G2, a circle with several missed writes:
+                  T0 -> T1: T0 read x = [], without the 2 that T1 appended
+                  T1 -> T0: T1 read y = [], without the 1 that T0 appended
+                where
+                  T0 = client 1 [10, 20] committed: read x = [], append 1 to y
+                  T1 = client 2 [12, 22] committed: read y = [], append 2 to x""");
+        assertThat(anomaly.orElseThrow().transactions()).isEqualTo(history);
+        assertThat(anomaly.orElseThrow().needs()).isEqualTo(Order.ANY);
+        new Run().ok(list("x"), append("y", 1)).ok(list("y", 1), append("x", 2)).isRight();
+    }
+
+    @Test
+    void writes_in_opposite_orders_are_g0() {
+        Run run = new Run().ok(append("x", 1), append("y", 1)).ok(append("x", 2), append("y", 2));
+        run.ok(list("x", 1, 2), list("y", 2, 1)).has(Kind.G0, Kind.WRONG_READ);
+        run.ok(list("x", 1, 2), list("y", 1, 2)).isRight();
+    }
+
+    @Test
+    void a_read_of_what_was_aborted_is_g1a() {
+        Run run = new Run().then(ABORTED, append("x", 1), write("r", 1));
+        run.ok(list("x", 1)).has(Kind.G1A, Kind.G1A);
+        run.ok(read("r", 1)).has(Kind.G1A, Kind.G1A);
+        run.ok(list("x"), read("r", null)).isRight();
+    }
+
+    @Test
+    void a_read_of_half_a_transaction_is_g1b() {
+        Run run = new Run().ok(append("x", 1), append("x", 2), write("r", 1), write("r", 2));
+        run.ok(list("x", 1)).has(Kind.G1B, Kind.WRONG_READ);
+        run.ok(read("r", 1)).has(Kind.G1B, Kind.WRONG_READ);
+        run.ok(list("x", 1, 2), read("r", 2)).isRight();
+    }
+
+    @Test
+    void two_that_read_each_other_are_g1c() {
+        new Run()
+                .ok(append("x", 1), list("y", 2))
+                .ok(append("y", 2), list("x", 1))
+                .has(Kind.G1C, Kind.WRONG_READ);
+        new Run().ok(append("x", 1), list("y")).ok(append("y", 2), list("x", 1)).isRight();
+    }
+
+    @Test
+    void a_lost_update_is_g_single_on_a_register() {
+        Run run = new Run().ok(read("r", null), write("r", 1));
+        run.ok(read("r", null), write("r", 2)).has(Kind.G_SINGLE, Kind.WRONG_READ);
+        run.ok(read("r", 1), write("r", 2)).isRight();
+    }
+
+    @Test
+    void an_element_that_no_read_shows_comes_after_all_that_were_read() {
+        Run run = new Run().ok(append("x", 1), append("y", 1));
+        run.ok(list("x", 1), list("y")).has(Kind.G_SINGLE, Kind.WRONG_READ);
+        run.ok(append("y", 2), list("x", 1)).ok(list("y", 2)).has(Kind.G1C, Kind.WRONG_READ);
+        run.ok(list("x", 1), list("y", 1)).isRight();
+    }
+
+    @Test
+    void reads_of_one_list_begin_with_each_other_and_hold_what_was_appended_once() {
+        Run run = new Run().ok(append("x", 1)).ok(append("x", 2)).ok(list("x", 1, 2));
+        run.ok(list("x", 2, 1)).has(Kind.INCOMPATIBLE_ORDER, Kind.WRONG_READ);
+        run.ok(list("x", 1, 2, 3)).has(Kind.NEVER_WRITTEN, Kind.NEVER_WRITTEN);
+        run.ok(list("x", 1, 2, 1)).has(Kind.DUPLICATE, Kind.WRONG_READ);
+        run.ok(list("x", 1, 2)).isRight();
+    }
+
+    @Test
+    void a_transaction_sees_its_own_writes_and_only_after_it_made_them() {
+        new Run().ok(append("x", 1), list("x")).has(Kind.OWN_WRITES, Kind.OWN_WRITES);
+        new Run().ok(write("r", 1), read("r", null)).has(Kind.OWN_WRITES, Kind.OWN_WRITES);
+        new Run().ok(list("x", 1), append("x", 1)).has(Kind.OWN_WRITES, Kind.WRONG_READ);
+        new Run().ok(append("x", 1), list("x", 1), write("r", 1), read("r", 1)).isRight();
+    }
+
+    @Test
+    void a_stale_read_needs_real_time_or_the_order_of_its_client() {
+        Transaction<String, Integer> writer = at(1, 0, 5, 20, append("x", 1));
+        for (Order order : Order.values()) {
+            for (Optional<Anomaly> found : both(List.of(writer, at(2, 6, 7, 10, list("x"))), order)) {
+                assertThat(found.filter(Anomaly::needsRealTime).isPresent()).isEqualTo(order == Order.REAL_TIME);
+            }
+            for (Optional<Anomaly> found : both(List.of(writer, at(1, 6, 7, 10, list("x"))), order)) {
+                assertThat(found.filter(Anomaly::needsClientOrder).isPresent()).isEqualTo(order != Order.ANY);
+            }
+            assertThat(both(List.of(writer, at(1, 5, 7, 10, list("x"))), order)).allMatch(Optional::isEmpty);
+        }
+    }
+
+    @Test
+    void at_one_timestamp_readers_come_last_and_writers_must_not_conflict() {
+        Transaction<String, Integer> writer = at(1, 0, 5, 7, write("r", 1));
+        assertThat(kindOf(writer, at(2, 6, 9, 7, read("r", 1)))).isEmpty();
+        assertThat(kindOf(writer, at(2, 0, 9, 7, read("r", null)))).contains(Kind.WRONG_READ);
+        assertThat(kindOf(writer, at(2, 0, 9, 7, write("s", 2)))).isEmpty();
+        assertThat(kindOf(writer, at(2, 0, 9, 7, write("r", 2)))).contains(Kind.EQUAL_TIMESTAMPS);
+        assertThat(kindOf(at(2, 0, 9, 7, read("r", null), write("s", 2)), writer))
+                .contains(Kind.EQUAL_TIMESTAMPS);
+        assertThat(kindOf(writer, at(2, 6, 9, 7, write("s", 2)))).contains(Kind.TIMESTAMP_ORDER);
+    }
+
+    @Test
+    void an_unknown_outcome_counts_with_all_its_steps_if_it_was_read_and_else_with_none() {
+        Run run = new Run().then(UNKNOWN, append("x", 1), append("y", 1));
+        run.ok(list("x"), list("y")).ok(list("x"), list("y")).isRight();
+        run.ok(list("x", 1), list("y", 1)).isRight();
+        run.ok(list("x", 1), list("y")).has(Kind.G_SINGLE, Kind.WRONG_READ);
+
+        Run second = run.then(UNKNOWN, list("x", 1), append("z", 1));
+        second.ok(list("z"), list("y")).isRight();
+        second.ok(list("z", 1), list("y")).has(Kind.G_SINGLE, Kind.WRONG_READ);
+    }
+
+    @Test
+    void a_register_is_not_absent_between_a_write_and_its_deletion() {
+        Run run = new Run().ok(write("r", 1));
+        run.ok(read("r", null)).ok(write("r", null)).has(Kind.G_SINGLE, Kind.WRONG_READ);
+        run.ok(write("r", null)).ok(read("r", null)).isRight();
+    }
+
+    @Test
+    void a_deletion_of_unknown_outcome_explains_an_absence_and_then_counts_in_the_replay() {
+        Run run = new Run().ok(write("r", 1)).then(UNKNOWN, write("r", null), write("s", 2));
+        run.ok(read("r", 1), read("s", null)).isRight();
+        run.ok(read("r", null)).isRight();
+        assertThat(byTimestamps(run.ok(read("r", null), read("s", null)).history(), Order.ANY))
+                .isPresent();
+    }
+
+    @Test
+    void values_may_repeat_only_in_the_replay_and_only_if_the_outcomes_are_known() {
+        Run run = new Run().ok(write("r", 1));
+        assertThat(byTimestamps(run.ok(write("r", 1)).history(), Order.ANY)).isEmpty();
+        assertThatIllegalArgumentException()
+                .isThrownBy(() ->
+                        byDependencies(run.then(ABORTED, write("r", 1)).history(), Order.ANY))
+                .withMessageContainingAll("1 is written to r twice", "a value of its own", "T0 = ", "T1 = ");
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> byTimestamps(run.then(UNKNOWN, write("r", 1)).history(), Order.ANY));
+    }
+
+    @Test
+    void a_timestamp_is_asked_for_where_it_is_needed() {
+        Transaction<String, Integer> stamped = at(1, 0, 1, 7, write("r", 1));
+        List<Transaction<String, Integer>> reading = List.of(stamped, unstamped(COMMITTED, read("r", 1)));
+        assertThat(byDependencies(reading, Order.REAL_TIME)).isEmpty();
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> byTimestamps(reading, Order.ANY))
+                .withMessageContainingAll("T1 has no timestamp", "record the one");
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> byDependencies(List.of(stamped, unstamped(COMMITTED, write("r", 2))), Order.ANY))
+                .withMessageContainingAll("T1 has no timestamp", "writes to r");
+
+        Transaction<String, Integer> unknown = unstamped(UNKNOWN, write("r", 2));
+        assertThat(both(List.of(stamped, unknown), Order.REAL_TIME)).allMatch(Optional::isEmpty);
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> byTimestamps(List.of(unknown, at(1, 0, 1, 7, read("r", 2))), Order.ANY))
+                .withMessageContaining("T0, whose outcome is unknown");
+    }
+
+    @Test
+    void a_key_of_both_sorts_and_an_end_before_the_begin_are_refused() {
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> new Run().ok(append("x", 1)).ok(read("x", 1)).isRight())
+                .withMessageContainingAll("x is used as a list and as a register", "T1 = ");
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> at(1, 5, 4, 0, list("x")))
+                .withMessageContaining("cannot have ended at 4");
+    }
+
+    @Test
+    void an_empty_history_and_an_empty_transaction_are_right() {
+        new Run().isRight();
+        assertThat(both(List.of(unstamped(COMMITTED)), Order.REAL_TIME)).allMatch(Optional::isEmpty);
+    }
+
+    /** Transactions one after the other, with rising timestamps. */
+    private record Run(List<Transaction<String, Integer>> history) {
+        Run() {
+            this(List.of());
+        }
+
+        @SafeVarargs
+        @SuppressWarnings("varargs")
+        final Run ok(Step<String, Integer>... steps) {
+            return then(COMMITTED, steps);
+        }
+
+        @SafeVarargs
+        @SuppressWarnings("varargs")
+        final Run then(Status status, Step<String, Integer>... steps) {
+            int n = history.size();
+            List<Transaction<String, Integer>> longer = new ArrayList<>(history);
+            longer.add(new Transaction<>(n, 2L * n, 2L * n + 1, status, OptionalLong.of(n), List.of(steps)));
+            return new Run(longer);
+        }
+
+        void has(Kind withoutTrust, Kind inReplay) {
+            assertThat(byDependencies(history, Order.REAL_TIME).map(Anomaly::kind))
+                    .contains(withoutTrust);
+            assertThat(byTimestamps(history, Order.REAL_TIME).map(Anomaly::kind))
+                    .contains(inReplay);
+        }
+
+        void isRight() {
+            assertThat(both(history, Order.REAL_TIME)).allMatch(Optional::isEmpty);
+        }
+    }
+
+    private static List<Optional<Anomaly>> both(List<Transaction<String, Integer>> history, Order order) {
+        return List.of(byDependencies(history, order), byTimestamps(history, order));
+    }
+
+    private static Optional<Kind> kindOf(Transaction<String, Integer> a, Transaction<String, Integer> b) {
+        return byTimestamps(List.of(a, b), Order.REAL_TIME).map(Anomaly::kind);
+    }
+
+    private static Step<String, Integer> list(String key, Integer... elements) {
+        return Step.readList(key, List.of(elements));
+    }
+
+    @SafeVarargs
+    @SuppressWarnings("varargs")
+    private static Transaction<String, Integer> at(
+            int client, long begin, long end, long timestamp, Step<String, Integer>... steps) {
+        return new Transaction<>(client, begin, end, COMMITTED, OptionalLong.of(timestamp), List.of(steps));
+    }
+
+    @SafeVarargs
+    @SuppressWarnings("varargs")
+    private static Transaction<String, Integer> unstamped(Status status, Step<String, Integer>... steps) {
+        return new Transaction<>(9, 0, 9, status, OptionalLong.empty(), List.of(steps));
+    }
+}
