@@ -86,7 +86,9 @@ class RandomTransactionsTest {
         int size = 2 + random.nextInt(4);
         int value = 0;
         for (int i = 0; i < size; i++) {
-            Status status = random.nextInt(4) > 0 ? Status.COMMITTED : Status.values()[1 + random.nextInt(2)];
+            Status status = random.nextInt(4) > 0
+                    ? Status.COMMITTED
+                    : List.of(Status.ABORTED, Status.UNKNOWN).get(random.nextInt(2));
             boolean applied = status == Status.COMMITTED || random.nextInt(status == Status.UNKNOWN ? 2 : 5) == 0;
             Map<String, List<Integer>> latest = states.get(states.size() - 1);
             Map<String, List<Integer>> seen =
