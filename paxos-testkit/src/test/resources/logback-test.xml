@@ -13,6 +13,8 @@
   <!-- and its disks fail and its clocks jump on purpose -->
   <logger name="dev.multipaxos.runtime.loop.StampClock" level="OFF"/>
   <logger name="dev.multipaxos.storage.Spares" level="OFF"/>
+  <!-- calls of the ranges' upkeep are lost on purpose -->
+  <logger name="dev.multipaxos.ranges.upkeep.Chore" level="OFF"/>
   <root level="WARN">
     <appender-ref ref="STDOUT"/>
   </root>

@@ -9,6 +9,7 @@ import dev.multipaxos.PaxosHost;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -111,6 +112,22 @@ class RangeServerTest {
                 transfers.awaitMore();
             }
             Servers.await("merges", () -> servers.starts().equals(List.of("", "pinned/here")));
+        }
+    }
+
+    @Test
+    void with_a_bound_a_view_holds_what_another_client_was_told() {
+        try (Servers servers =
+                        new Servers(directory, server -> server.clock(IntervalClock.assumed(Duration.ofMillis(5))));
+                Ranges other = servers.client().start()) {
+            Table<String, Long> written = servers.numbers("bounded");
+            Table<String, Long> read = other.table("bounded", Codec.utf8(), Codec.int64());
+            servers.client.split(written, "b");
+            for (long count = 0; count < 20; count++) {
+                written.put("b", count);
+                Optional<Long> seen = other.view(view -> view.get(read, "a").or(() -> view.get(read, "b")));
+                assertThat(seen).contains(count);
+            }
         }
     }
 

@@ -66,13 +66,14 @@ final class Keeper {
             }
             isSettled = false;
             chosenUpTo = led.chosenUpTo();
-            return describe(Groups.Reach.LEADER)
-                    .thenCompose(answer -> answer.hasSummary() ? look(answer) : Futures.done());
+            return describe().thenCompose(answer -> answer.hasSummary() ? look(answer) : Futures.done());
         });
     }
 
-    private CompletableFuture<Answer> describe(Groups.Reach reach) {
-        return caller.read(range, reach, Request.newBuilder().setDescribe(Measure.NOTHING));
+    /** A stale answer would leave the range alone with what it has been given since. */
+    private CompletableFuture<Answer> describe() {
+        return caller.read(
+                range, Groups.Reach.LINEARIZABLE, Request.newBuilder().setDescribe(Measure.NOTHING));
     }
 
     private CompletableFuture<Void> look(Answer answer) {
@@ -126,7 +127,7 @@ final class Keeper {
                         Request.newBuilder().setKnows(range))
                 .thenCompose(known -> known.getStatus() == Status.OK
                         ? Futures.done()
-                        : describe(Groups.Reach.LINEARIZABLE)
+                        : describe()
                                 .thenCompose(last -> last.getSummary().getDecisionsCount() > 0
                                         ? Futures.done()
                                         : hosting.remove(range)

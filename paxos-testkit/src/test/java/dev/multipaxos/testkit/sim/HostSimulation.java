@@ -80,7 +80,7 @@ final class HostSimulation {
 
     private static boolean isBroken(HostedGroup<?, ?, ?> group) {
         HostedGroup.Open<?, ?, ?> open = group.running();
-        return open == null ? group.failure() != null : ((Ledger) open.machine()).throwsNext;
+        return open == null ? group.failure() != null : open.machine() instanceof Ledger ledger && ledger.throwsNext;
     }
 
     private List<GroupEntry> groups() {

@@ -59,6 +59,11 @@ record Mutant(String name, String breaks, String file, String original, String r
                 replacement);
     }
 
+    /** One in {@code dev.multipaxos.ranges}. */
+    static Mutant ranges(String type, String name, String breaks, String original, String replacement) {
+        return in("paxos-ranges/src/main/java/dev/multipaxos/ranges/", type, name, breaks, original, replacement);
+    }
+
     private static Mutant in(
             String directory, String type, String name, String breaks, String original, String replacement) {
         return new Mutant(name, breaks, directory + type + ".java", original, replacement, "", "");

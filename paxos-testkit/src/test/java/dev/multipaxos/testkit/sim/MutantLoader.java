@@ -14,7 +14,8 @@ import org.jspecify.annotations.Nullable;
 final class MutantLoader extends ClassLoader {
 
     private static final String OURS = "dev.multipaxos.";
-    private static final List<String> MODULES = List.of("paxos-core", "paxos-storage", "paxos-transport-netty");
+    private static final List<String> MODULES =
+            List.of("paxos-core", "paxos-storage", "paxos-transport-netty", "paxos-ranges");
 
     private final Map<String, byte[]> changed;
 

@@ -48,6 +48,9 @@ final class Plants {
                     HostMutants.rest(),
                     HostMutants.sharing(),
                     HostMutants.journal(),
+                    RangeMutants.commits(),
+                    RangeMutants.reads(),
+                    RangeMutants.transfers(),
                     PendingMutants.all())
             .<Plant>flatMap(List::stream)
             .toList();

@@ -25,6 +25,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** A machine with a disk, on which a real host runs life after life. Each step of each of its threads is an event. */
@@ -126,6 +127,22 @@ final class SteppedHost {
         return group == null ? null : group.running();
     }
 
+    /** {@return a group of any type, if it runs here} */
+    HostedGroup.@Nullable Open<?, ?, ?> running(String name) {
+        GroupEntry entry = isUp() ? runtime().catalog().group(name) : null;
+        for (GroupType<?, ?, ?> type : allTypes()) {
+            if (entry != null && entry.type().equals(type.name())) {
+                HostedGroup<?, ?, ?> group = calls().find(type, name);
+                return group == null ? null : group.running();
+            }
+        }
+        return null;
+    }
+
+    private List<GroupType<?, ?, ?>> allTypes() {
+        return Stream.concat(types.values().stream(), world.otherTypes.stream()).toList();
+    }
+
     Ledger ledger(String name) {
         return requireNonNull(open(name), "it does not run").machine();
     }
@@ -196,7 +213,7 @@ final class SteppedHost {
                 world.limits,
                 world.retention,
                 0,
-                List.copyOf(types.values()),
+                allTypes(),
                 20_000,
                 listener,
                 null);

@@ -1,5 +1,6 @@
 package dev.multipaxos.testkit.sim;
 
+import dev.multipaxos.GroupType;
 import dev.multipaxos.HostStatus;
 import dev.multipaxos.Limits;
 import dev.multipaxos.Member;
@@ -52,6 +53,7 @@ final class SteppedHosts implements TimeSource {
     Timing timing = Timing.defaults();
     Limits limits = Limits.defaults().withAlpha(16).withRing(64).withMemoryBytes(256 << 20);
     int segmentBytes = 64 << 10;
+    List<GroupType<?, ?, ?>> otherTypes = List.of(); // beside the ledgers
     Retention retention = Retention.defaults().withSnapshotEveryBytes(64 << 10).withKeepBytes(0);
 
     private final List<SteppedHost> hosts = new ArrayList<>();
@@ -238,7 +240,7 @@ final class SteppedHosts implements TimeSource {
     int leader(String name) {
         Ballot highest = Ballot.ZERO;
         for (SteppedHost host : hosts) {
-            HostedGroup.Open<?, ?, ?> open = host.open(name);
+            HostedGroup.Open<?, ?, ?> open = host.running(name);
             if (open != null && open.node().replica().isLeader()) {
                 highest = highest.max(open.node().replica().ballot());
             }

@@ -1,0 +1,86 @@
+package dev.multipaxos.ranges;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The bound that is made of chrony's report. {@code cat} stands in for {@code chronyc}. */
+@DisabledOnOs(OS.WINDOWS)
+class ChronyTest {
+
+    /** The offset is 1 ms, the root delay 4 ms, and the root dispersion 0.5 ms. */
+    private static final String REPORT = "7F000001,127.0.0.1,3,1700000000.000000000,-0.001000000,0.000012000,"
+            + "0.000020000,-5.200,0.001,0.030,0.004000000,0.000500000,64.2,Normal\n";
+
+    private static final Instant BEGIN = Instant.parse("2026-01-01T00:00:00Z");
+
+    @TempDir
+    private Path directory;
+
+    private volatile long nanos;
+    private volatile Duration step = Duration.ZERO;
+
+    private Chrony chrony(String report) throws IOException {
+        Path file = Files.writeString(directory.resolve("report"), report);
+        return new Chrony(
+                List.of("cat", file.toString()), () -> BEGIN.plusNanos(nanos).plus(step), () -> nanos);
+    }
+
+    private static Duration bound(Chrony clock) {
+        IntervalClock.Interval now = clock.now();
+        return Duration.between(now.earliest(), now.latest()).dividedBy(2);
+    }
+
+    @Test
+    void the_bound_is_that_of_the_report_and_grows_with_time_and_with_steps() throws IOException {
+        Chrony clock = chrony(REPORT);
+        assertThat(bound(clock)).isBetween(Duration.ofNanos(3_500_000), Duration.ofNanos(3_500_001));
+        nanos = 500_000_000;
+        assertThat(bound(clock)).isBetween(Duration.ofNanos(3_600_000), Duration.ofNanos(3_600_001));
+        step = Duration.ofMillis(-100);
+        assertThat(bound(clock)).isBetween(Duration.ofNanos(103_600_000), Duration.ofNanos(103_600_001));
+    }
+
+    @Test
+    void a_clock_whose_chrony_has_gone_refuses_at_last_and_recovers_with_it() throws IOException {
+        Chrony clock = chrony(REPORT);
+        Files.writeString(directory.resolve("report"), "506 Cannot talk to daemon");
+        nanos = Duration.ofHours(3).toNanos();
+        Servers.await("a refusal with its cause", () -> told(clock).contains("506 Cannot talk to daemon"));
+        Files.writeString(directory.resolve("report"), REPORT);
+        Servers.await("the time", () -> {
+            nanos += 1_000_000_000;
+            return told(clock).isEmpty();
+        });
+    }
+
+    private static String told(Chrony clock) {
+        try {
+            clock.now();
+            return "";
+        } catch (RangesException.WrongClock e) {
+            return String.valueOf(e.getMessage());
+        }
+    }
+
+    @Test
+    void a_chrony_that_is_missing_or_not_synchronised_is_named_at_once() {
+        assertThatThrownBy(() -> chrony(REPORT.replace("Normal", "Not synchronised")))
+                .isInstanceOf(RangesException.WrongClock.class)
+                .hasMessageContainingAll("Not synchronised", "waitsync");
+        assertThatThrownBy(() ->
+                        new Chrony(List.of(directory.resolve("chronyc").toString()), Instant::now, System::nanoTime))
+                .isInstanceOf(RangesException.WrongClock.class)
+                .hasMessageContaining("Install chrony");
+    }
+}

@@ -1,0 +1,251 @@
+package dev.multipaxos.ranges;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
+import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchRuntimeException;
+
+import dev.multipaxos.Codec;
+import dev.multipaxos.PaxosException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.IntFunction;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The client as applications use it, with their mistakes. All tests share three servers, and have tables of their own. */
+@Timeout(300)
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@SuppressWarnings("NullAway.Init") // The servers start before all tests.
+class RangesTest {
+
+    private Servers servers;
+    private Ranges ranges;
+
+    @BeforeAll
+    void start(@TempDir Path directory) {
+        servers = new Servers(directory);
+        ranges = servers.client;
+        ranges.split(servers.numbers("scans"), "c");
+    }
+
+    @AfterAll
+    void stop() {
+        servers.close();
+    }
+
+    private static String show(Stream<Table.Entry<String, Long>> entries) {
+        return entries.map(entry -> entry.key() + "=" + entry.value()).collect(Collectors.joining(" "));
+    }
+
+    @Test
+    void a_transaction_sees_its_own_writes_in_scans_over_several_ranges() {
+        Table<String, Long> table = servers.numbers("scans");
+        servers.numbers("scan").put("z", 0L);
+        servers.numbers("scans2").put("", 0L);
+        Stream.of("a", "b", "c", "d").forEach(key -> table.put(key, 1L));
+        String seen = ranges.transact(tx -> {
+            tx.delete(table, "b");
+            tx.put(table, "cc", 2L);
+            tx.put(table, "d", 2L);
+            assertThat(tx.get(table, "b")).isEmpty();
+            return show(tx.scan(table));
+        });
+        assertThat(seen).isEqualTo("a=1 c=1 cc=2 d=2");
+        assertThat(ranges.<String>view(view -> show(view.scan(table, "b", "d"))))
+                .isEqualTo("c=1 cc=2");
+        assertThat(ranges.<String>view(view -> show(view.scan(table, "cc").parallel())))
+                .isEqualTo("cc=2 d=2");
+        assertThat(ranges.<String>view(view -> show(view.scan(table, "c", "c"))))
+                .isEmpty();
+    }
+
+    @Test
+    void a_view_stays_as_it_was_while_others_write() {
+        Table<String, Long> table = servers.numbers("still");
+        table.put("a", 1L);
+        String seen = ranges.view(view -> {
+            assertThat(view.get(table, "a")).contains(1L);
+            table.delete("a");
+            table.put("b", 2L);
+            return show(view.scan(table));
+        });
+        assertThat(seen).isEqualTo("a=1");
+        Servers.await(
+                "a stale view catches up",
+                () -> ranges.view(Duration.ofMillis(50), view -> show(view.scan(table)))
+                        .equals("b=2"));
+    }
+
+    @Test
+    void what_the_function_throws_is_thrown_only_if_what_it_has_read_still_holds() {
+        Table<String, Long> table = servers.numbers("throws");
+        AtomicInteger runs = new AtomicInteger();
+        assertThatThrownBy(() -> ranges.transact(tx -> {
+                    long seen = tx.get(table, "a").orElse(0L);
+                    tx.put(table, "b", 1L);
+                    if (runs.incrementAndGet() == 1) {
+                        CompletableFuture.runAsync(() -> table.put("a", 7L), work -> new Thread(work).start())
+                                .join();
+                    }
+                    throw new ArithmeticException("saw " + seen);
+                }))
+                .isInstanceOf(ArithmeticException.class)
+                .hasMessage("saw 7");
+        assertThat(table.get("b")).isEmpty();
+    }
+
+    @Test
+    void a_transaction_that_always_loses_names_the_key() {
+        try (Ranges hasty = servers.client().deadline(Duration.ofSeconds(2)).start()) {
+            Table<String, Long> own = hasty.table("loses", Codec.utf8(), Codec.int64());
+            Servers.await("a conflict, and not a slow answer", () -> {
+                RuntimeException failure = catchRuntimeException(() -> hasty.transact(tx -> {
+                    tx.put(own, "hot", tx.get(own, "hot").orElse(0L) + 1);
+                    servers.numbers("loses").put("hot", -1L);
+                    return true;
+                }));
+                return failure instanceof RangesException.Conflict
+                        && failure.toString().contains("loses/hot");
+            });
+            assertThat(servers.numbers("loses").get("hot")).contains(-1L);
+        }
+    }
+
+    @Test
+    void a_stale_cache_costs_a_transaction_another_attempt_and_nothing_else() {
+        Table<String, Long> table = servers.numbers("cached");
+        Table<String, Long> cached = table.cached(Duration.ofDays(1));
+        table.put("a", 1L);
+        assertThat(cached.get("a")).contains(1L);
+        table.put("a", 10L);
+        assertThat(cached.get("a")).contains(1L);
+
+        List<Long> seen = new ArrayList<>();
+        ranges.transact(tx -> {
+            long value = tx.get(cached, "a").orElseThrow();
+            tx.put(cached, "a", value + 1);
+            return seen.add(value);
+        });
+        assertThat(seen).containsExactly(1L, 10L);
+        assertThat(cached.get("a")).contains(11L);
+    }
+
+    @Test
+    void a_cache_hears_of_changes_and_keeps_no_more_than_its_size() {
+        Table<String, Long> table = servers.numbers("aging");
+        Table<String, Long> young = table.cached(Duration.ofMillis(50));
+        Table<String, Long> small = table.cached(Duration.ofDays(1), 400);
+        assertThat(List.of(young.get("a"), small.get("a"), small.get("b"))).containsOnly(Optional.empty());
+        table.put("a", 1L);
+        assertThat(small.get("a")).contains(1L);
+        Servers.await("the change", () -> young.get("a").isPresent());
+    }
+
+    @Test
+    void keys_values_and_transactions_work_up_to_their_limits_and_are_refused_beyond() {
+        Table<String, String> table = ranges.table("größen 表", Codec.utf8(), Codec.utf8());
+        String key = "k".repeat(Ranges.KEY_BYTES_MAX);
+        String value = "v".repeat(Ranges.VALUE_BYTES_MAX);
+        table.put(key, value);
+        table.put("", "");
+        assertThat(List.of(table.get(key), table.get(""))).containsExactly(Optional.of(value), Optional.of(""));
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> table.get(key + "k"))
+                .withMessageContainingAll("4097", "4096");
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> table.put("a", value + "v"))
+                .withMessageContaining("262145");
+
+        IntFunction<Boolean> write = bytes -> ranges.transact(tx -> {
+            IntStream.range(0, 4).forEach(part -> tx.put(table, "p" + part, value.substring(0, bytes)));
+            return true;
+        });
+        assertThat(write.apply(249_900)).isTrue();
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> write.apply(250_000))
+                .withMessageContaining("1000000");
+    }
+
+    @Test
+    void a_view_scans_more_keys_than_a_transaction_may() {
+        Table<Long, Long> table = ranges.table("many", Codec.int64(), Codec.int64());
+        ranges.transact(tx -> {
+            LongStream.rangeClosed(0, 10_000).forEach(key -> tx.put(table, key, key));
+            return true;
+        });
+        assertThat(ranges.<Long>view(view -> view.scan(table).count())).isEqualTo(10_001);
+        assertThat(ranges.<Long>transact(tx -> tx.scan(table, 1L).count())).isEqualTo(10_000);
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> ranges.transact(tx -> tx.scan(table).count()))
+                .withMessageContaining("10000 keys");
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> ranges.view(view -> view.scan(table, -1L, 1L)))
+                .withMessageContaining("negative numbers");
+    }
+
+    @Test
+    void mistakes_are_named_and_harm_nothing() {
+        Table<String, Long> table = servers.numbers("mistakes");
+        assertThatIllegalStateException()
+                .isThrownBy(() -> ranges.transact(tx -> {
+                    table.put("a", 1L);
+                    return true;
+                }))
+                .withMessageContaining("cannot begin another");
+        Stream<Table.Entry<String, Long>> late = ranges.view(view -> view.scan(table));
+        assertThatIllegalStateException().isThrownBy(late::toList).withMessageContaining("before returning");
+        for (String name : List.of("", " a", "a\n", "\ufeffa", "a\0b", "x".repeat(256))) {
+            assertThatIllegalArgumentException()
+                    .isThrownBy(() -> servers.numbers(name))
+                    .withMessageContaining("name of");
+        }
+        Thread.currentThread().interrupt();
+        assertThatThrownBy(() -> table.put("a", 1L)).isInstanceOf(PaxosException.Unavailable.class);
+        assertThat(Thread.interrupted()).isTrue();
+        assertThat(table.get("a")).isEmpty();
+    }
+
+    @Test
+    void a_closed_client_refuses_and_its_tables_are_its_own() {
+        Ranges other = servers.client().start();
+        Table<String, Long> table = other.table("closed", Codec.utf8(), Codec.int64());
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> ranges.view(view -> view.get(table, "a")))
+                .withMessageContaining("another client");
+        other.close();
+        other.close();
+        assertThatThrownBy(() -> table.get("a")).isInstanceOf(PaxosException.NodeStopped.class);
+    }
+
+    @Test
+    void a_client_whose_bound_is_wrong_by_an_hour_is_refused() {
+        IntervalClock ahead = () -> {
+            Instant wrong = Instant.now().plus(Duration.ofHours(1));
+            return new IntervalClock.Interval(wrong, wrong);
+        };
+        try (Ranges wrong =
+                servers.client().clock(ahead).deadline(Duration.ofSeconds(1)).start()) {
+            Table<String, Long> table = wrong.table("ahead", Codec.utf8(), Codec.int64());
+            Servers.await(
+                    "a refusal, and not a slow answer",
+                    () -> catchRuntimeException(() -> table.put("a", 1L)) instanceof RangesException.WrongClock);
+        }
+        assertThat(servers.numbers("ahead").get("a")).isEmpty();
+    }
+}

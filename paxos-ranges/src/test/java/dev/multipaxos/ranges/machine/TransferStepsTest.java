@@ -1,0 +1,125 @@
+package dev.multipaxos.ranges.machine;
+
+import static dev.multipaxos.ranges.machine.LocalRange.bytes;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.multipaxos.ranges.proto.RangesProto.Answer;
+import dev.multipaxos.ranges.proto.RangesProto.Arrival;
+import dev.multipaxos.ranges.proto.RangesProto.Export;
+import dev.multipaxos.ranges.proto.RangesProto.Measure;
+import dev.multipaxos.ranges.proto.RangesProto.Request;
+import dev.multipaxos.ranges.proto.RangesProto.Status;
+import dev.multipaxos.ranges.proto.RangesProto.Transfer;
+import dev.multipaxos.ranges.wire.Span;
+import java.util.List;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+/** Transfers whose steps come slowly, twice or late. */
+class TransferStepsTest {
+
+    private static final Transfer SPLIT = Transfer.newBuilder()
+            .setId(1)
+            .setFrom(1)
+            .setTo(2)
+            .setKeys(Span.ALL.from(bytes("m")).toKeys())
+            .build();
+
+    private final LocalRange giver = new LocalRange(1);
+    private final LocalRange taker = new LocalRange(2);
+
+    private static Arrival.Builder arrival(long token) {
+        return Arrival.newBuilder().setTransfer(SPLIT).setToken(token);
+    }
+
+    private void begin() {
+        taker.apply(Request.newBuilder().setExpect(arrival(7)));
+        giver.apply(Request.newBuilder().setOffer(SPLIT));
+    }
+
+    /** Copies what is above a timestamp. {@return the first piece} */
+    private Answer copy(long since) {
+        Export.Builder export = Export.newBuilder().setTransfer(1).setSince(since);
+        Answer first = giver.query(Request.newBuilder().setExport(export));
+        for (Answer piece = first; ; ) {
+            taker.apply(Request.newBuilder().setReceive(arrival(7).addAllVersions(piece.getVersionsList())));
+            if (!piece.hasRest()) {
+                return first;
+            }
+            piece = giver.query(Request.newBuilder().setExport(export.setAfter(piece.getRest())));
+        }
+    }
+
+    private void handOver(long since) {
+        giver.apply(Request.newBuilder().setSeal(1));
+        Answer last = copy(since);
+        assertThat(last.getDrained()).isTrue();
+        taker.apply(Request.newBuilder().setSeen(last.getClock()).setOpen(arrival(7)));
+    }
+
+    @Test
+    void a_key_that_is_deleted_during_a_long_transfer_stays_deleted() {
+        giver.put("x", "1");
+        begin();
+        long copied = copy(0).getTimestamp();
+        giver.put("x", null);
+        giver.pass(120);
+        handOver(copied);
+        assertThat(taker.value("x", 0)).isNull();
+
+        giver.apply(Request.newBuilder().setDrop(1));
+        assertThat(giver.describe(Measure.NOTHING).getBytes()).isZero();
+        assertThat(taker.describe(Measure.NOTHING).getBytes()).isZero();
+    }
+
+    @Test
+    void the_versions_of_one_key_may_fill_several_pieces() {
+        String padding = "x".repeat(Reads.PAGE_BYTES / 2);
+        List<Long> timestamps = IntStream.range(0, 7)
+                .mapToObj(count -> giver.put("x", count + padding))
+                .toList();
+        begin();
+        handOver(0);
+        for (int count = 0; count < 7; count++) {
+            assertThat(taker.value("x", timestamps.get(count))).isEqualTo(count + padding);
+        }
+    }
+
+    @Test
+    void sealed_keys_can_be_viewed_as_they_were_and_nothing_else() {
+        long written = giver.put("x", "1");
+        begin();
+        giver.apply(Request.newBuilder().setSeal(1));
+        long later = giver.put("a", "1");
+        assertThat(giver.value("x", written)).isEqualTo("1");
+        assertThat(giver.read("x", later).getStatus()).isEqualTo(Status.MOVED);
+        assertThat(giver.read("x", 0).getStatus()).isEqualTo(Status.MOVED);
+    }
+
+    @Test
+    void the_steps_of_a_transfer_that_has_ended_do_nothing() {
+        giver.put("x", "1");
+        begin();
+        Answer piece = copy(0);
+        handOver(0);
+        giver.apply(Request.newBuilder().setDrop(1));
+        taker.put("x", null);
+        taker.pass(120);
+
+        assertThat(List.of(
+                        taker.apply(Request.newBuilder().setExpect(arrival(7))),
+                        taker.apply(Request.newBuilder().setOpen(arrival(7).addAllVersions(piece.getVersionsList()))),
+                        giver.apply(Request.newBuilder().setOffer(SPLIT)),
+                        giver.apply(Request.newBuilder().setSeal(1))))
+                .extracting(Answer::getStatus)
+                .containsOnly(Status.DONE);
+        assertThat(taker.value("x", 0)).isNull();
+    }
+
+    @Test
+    void a_group_that_a_late_driver_has_created_again_gets_no_keys() {
+        taker.apply(Request.newBuilder().setExpect(arrival(8)));
+        taker.apply(Request.newBuilder().setOpen(arrival(7)));
+        assertThat(taker.read("x", 0).getStatus()).isEqualTo(Status.MOVED);
+    }
+}

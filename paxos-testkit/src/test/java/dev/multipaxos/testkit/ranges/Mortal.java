@@ -1,0 +1,78 @@
+package dev.multipaxos.testkit.ranges;
+
+import dev.multipaxos.ranges.client.Groups;
+import dev.multipaxos.ranges.proto.RangesProto.Answer;
+import dev.multipaxos.ranges.proto.RangesProto.Request;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** A process that calls groups until it dies. What it has sent by then may still arrive. */
+public final class Mortal implements Groups {
+
+    private final World world;
+    private int callsLeft = Integer.MAX_VALUE;
+
+    /** The command of this process that would commit a transaction, if it has sent one since this was cleared. */
+    @Nullable
+    Request committing;
+
+    public Mortal(World world) {
+        this.world = world;
+    }
+
+    /** It dies when it has sent so many more messages. */
+    public void dieAfter(int calls) {
+        callsLeft = Math.min(callsLeft, calls);
+    }
+
+    public boolean isDead() {
+        return callsLeft == 0;
+    }
+
+    /** Begins a call if the process lives, and tells its end if the process lives then. */
+    public <T> CompletableFuture<T> call(Supplier<CompletableFuture<T>> call) {
+        CompletableFuture<T> heard = new CompletableFuture<>();
+        if (!isDead()) {
+            callsLeft--;
+            var unused = call.get()
+                    .handle((result, failure) -> !isDead()
+                            && (failure == null ? heard.complete(result) : heard.completeExceptionally(failure)));
+        }
+        return heard;
+    }
+
+    @Override
+    public CompletableFuture<Answer> propose(int group, Request command) {
+        return call(() -> {
+            committing = command.hasCommit() || command.hasDecide() ? command : committing;
+            return world.propose(group, command);
+        });
+    }
+
+    @Override
+    public CompletableFuture<Answer> read(int group, Reach reach, Request query) {
+        return call(() -> world.read(group, reach, query));
+    }
+
+    @Override
+    public CompletableFuture<Void> sleep(long nanos) {
+        CompletableFuture<Void> slept = new CompletableFuture<>();
+        world.later(nanos, () -> {
+            if (!isDead()) {
+                slept.complete(null);
+            }
+        });
+        return slept;
+    }
+
+    @Override
+    public long nanoTime() {
+        return world.nanoTime();
+    }
+
+    @Override
+    public long random() {
+        return world.random().nextLong();
+    }
+}

@@ -1,0 +1,295 @@
+package dev.multipaxos.testkit.ranges;
+
+import static java.util.Objects.requireNonNull;
+
+import dev.multipaxos.PaxosException;
+import dev.multipaxos.ranges.client.Caller;
+import dev.multipaxos.ranges.client.Groups;
+import dev.multipaxos.ranges.machine.DirectoryMachine;
+import dev.multipaxos.ranges.machine.RangeMachine;
+import dev.multipaxos.ranges.proto.RangesProto.Answer;
+import dev.multipaxos.ranges.proto.RangesProto.Arrival;
+import dev.multipaxos.ranges.proto.RangesProto.Request;
+import dev.multipaxos.ranges.proto.RangesProto.Transfer;
+import dev.multipaxos.ranges.upkeep.Hosting;
+import dev.multipaxos.ranges.upkeep.Policy;
+import dev.multipaxos.ranges.upkeep.Upkeep;
+import dev.multipaxos.ranges.wire.GroupNames;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.PriorityQueue;
+import java.util.Queue;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+
+/**
+ * One history of the machines alone: the classes of ranges, clients and upkeep that users run, without consensus
+ * beneath them. Messages come late, in any order or never; clients and hosts die at any of them; clocks are wrong.
+ */
+final class RangeModel implements World {
+
+    /** A message mostly takes up to one of these. With the last, versions grow old within a history. */
+    private static final long[] DELAYS_NANOS = {2_000_000, 30_000_000, 30_000_000, 200_000_000, 3_000_000_000L};
+
+    /** Clocks without a bound differ by up to one of these. */
+    private static final long[] SKEWS_MICROS = {1, 50_000, 3_000_000, 3_600_000_000L};
+
+    private static final Policy BY_HAND =
+            new Policy(Long.MAX_VALUE, Long.MAX_VALUE, Duration.ofDays(1), Duration.ofDays(1));
+    private static final int HOSTS = 2;
+
+    private record Due(long nanos, long order, Runnable action) implements Comparable<Due> {
+        @Override
+        public int compareTo(Due other) {
+            return nanos != other.nanos ? Long.compare(nanos, other.nanos) : Long.compare(order, other.order);
+        }
+    }
+
+    private final SplittableRandom random;
+    private final Queue<Due> events = new PriorityQueue<>();
+    private final Map<Integer, ModelGroup> groups = new TreeMap<>();
+    private final long delayNanos;
+    private final long boundMicros;
+    private final long skewMicros;
+    private final long tickNanos;
+    private final Duration deadline;
+    private final Judge judge;
+    private long nowNanos;
+    private long order;
+    private int underWay; // commands that may still be executed
+
+    private boolean isCalm = true;
+    private double lateness;
+    private double loss;
+
+    private RangeModel(long seed) {
+        random = new SplittableRandom(seed);
+        delayNanos = DELAYS_NANOS[random.nextInt(DELAYS_NANOS.length)];
+        boundMicros = random.nextInt(3) == 0 ? Math.min(delayNanos / 1_000 * random.nextInt(1, 9), 100_000) : 0;
+        skewMicros = boundMicros > 0 ? boundMicros : SKEWS_MICROS[random.nextInt(SKEWS_MICROS.length)];
+        tickNanos = Math.max(8 * delayNanos, Upkeep.TICK.toNanos() / 8);
+        deadline = Duration.ofNanos(Math.max(20 * delayNanos, 4_000_000_000L));
+        judge = new Judge(this, boundMicros > 0);
+    }
+
+    /** Runs a seed. {@return who has seen it} */
+    static Judge run(long seed) {
+        RangeModel model = new RangeModel(seed);
+        try {
+            model.run();
+        } catch (AssertionError | RuntimeException e) {
+            throw new AssertionError(e.getMessage() + " (seed " + seed + ")", e);
+        }
+        return model.judge;
+    }
+
+    private void run() {
+        Scene scene = new Scene(this, judge, boundMicros, 2 * delayNanos, deadline);
+        found();
+        isCalm = false;
+        lateness = random.nextBoolean() ? 0 : random.nextDouble(0.08);
+        loss = random.nextBoolean() ? 0 : random.nextDouble(0.05);
+        for (int host = 0; host < HOSTS; host++) {
+            startHost(host);
+        }
+        for (int clients = random.nextInt(2, 5); clients > 0; clients--) {
+            int[] left = {random.nextInt(1, 5)};
+            Mortal client = scene.addClient(() -> left[0]-- > 0);
+            client.dieAfter(random.nextInt(1, 60));
+        }
+        for (int changes = random.nextBoolean() ? 0 : random.nextInt(1, 4); changes > 0; changes--) {
+            later(random.nextLong(20 * delayNanos), scene::changeBorder);
+        }
+        await("the clients end", deadline.multipliedBy(400), scene::haveClientsEnded);
+        isCalm = true;
+        later(20 * delayNanos, () -> underWay--); // The operator's last wish is on its way by then.
+        underWay++;
+        await("no command is on its way", deadline.multipliedBy(400), () -> underWay == 0);
+        scene.checkEnd(Duration.ofNanos(40 * tickNanos).plusSeconds(10).plus(deadline.multipliedBy(20)));
+    }
+
+    /** Makes up to three ranges, at once, by the steps of a transfer. */
+    private void found() {
+        create(GroupNames.DIRECTORY);
+        create(GroupNames.FIRST);
+        for (int key = random.nextInt(1, 4); key < Values.KEYS; key += random.nextInt(2, 4)) {
+            Transfer transfer = apply(GroupNames.DIRECTORY, Scene.border(key, true).toBuilder())
+                    .getTransfers(0);
+            Arrival arrival = Arrival.newBuilder().setTransfer(transfer).build();
+            create(transfer.getTo());
+            apply(transfer.getTo(), Request.newBuilder().setExpect(arrival));
+            apply(transfer.getFrom(), Request.newBuilder().setOffer(transfer));
+            apply(transfer.getFrom(), Request.newBuilder().setSeal(transfer.getId()));
+            apply(transfer.getTo(), Request.newBuilder().setOpen(arrival));
+            apply(GroupNames.DIRECTORY, Request.newBuilder().setSwitch(transfer.getId()));
+            apply(transfer.getFrom(), Request.newBuilder().setDrop(transfer.getId()));
+            apply(GroupNames.DIRECTORY, Request.newBuilder().setEnd(transfer.getId()));
+        }
+    }
+
+    private Answer apply(int group, Request.Builder command) {
+        return requireNonNull(groups.get(group)).apply(nowNanos, command.build());
+    }
+
+    private void create(int group) {
+        long skew = random.nextLong(-skewMicros, skewMicros);
+        groups.computeIfAbsent(
+                group,
+                absent -> new ModelGroup(
+                        () -> group == GroupNames.DIRECTORY
+                                ? new DirectoryMachine(clock(boundMicros, skew))
+                                : new RangeMachine(GroupNames.of(group), Optional::empty),
+                        judge,
+                        random,
+                        skew));
+    }
+
+    // ---- hosts
+
+    /** In some lives a host takes itself for the leader of all ranges, so that two drive one transfer. */
+    private void startHost(int host) {
+        Mortal process = new Mortal(this);
+        process.dieAfter(isCalm || random.nextBoolean() ? Integer.MAX_VALUE : random.nextInt(1, 40));
+        boolean leadsAll = random.nextInt(3) == 0;
+        Hosting hosting = new Hosting() {
+            @Override
+            public List<Led> led() {
+                List<Led> led = new ArrayList<>();
+                groups.forEach((range, group) -> {
+                    if (range != GroupNames.DIRECTORY && (leadsAll || range % HOSTS == host)) {
+                        led.add(new Led(range, group.slots(), false));
+                    }
+                });
+                return led;
+            }
+
+            @Override
+            public CompletableFuture<?> create(int group) {
+                return process.call(() -> exchange(true, () -> {
+                    RangeModel.this.create(group);
+                    return true;
+                }));
+            }
+
+            @Override
+            public CompletableFuture<?> remove(int range) {
+                return process.call(() -> exchange(true, () -> groups.remove(range) != null));
+            }
+        };
+        Caller caller = new Caller(process, boundMicros > 0 ? clock(boundMicros, 0) : null, deadline);
+        tick(host, process, new Upkeep(caller, hosting, BY_HAND));
+    }
+
+    private void tick(int host, Mortal process, Upkeep upkeep) {
+        if (process.isDead()) {
+            startHost(host);
+        } else {
+            upkeep.tick();
+            later(random.nextLong(tickNanos / 2, tickNanos), () -> tick(host, process, upkeep));
+        }
+    }
+
+    // ---- messages
+
+    @Override
+    public CompletableFuture<Answer> propose(int group, Request command) {
+        return exchange(true, () -> group(group).apply(nowNanos, command));
+    }
+
+    @Override
+    public CompletableFuture<Answer> read(int group, Groups.Reach reach, Request query) {
+        boolean mayLag =
+                !isCalm && (reach == Groups.Reach.NEAREST || (reach == Groups.Reach.LEADER && random.nextInt(8) == 0));
+        return exchange(false, () -> group(group).query(query, mayLag));
+    }
+
+    private ModelGroup group(int group) {
+        ModelGroup found = groups.get(group);
+        if (found == null) {
+            throw new PaxosException.NotHere("there is no group " + group, List.of());
+        }
+        return found;
+    }
+
+    /** A call that is lost fails. If it is a command whose outcome is unknown, it may still be executed, much later. */
+    private <T> CompletableFuture<T> exchange(boolean isCommand, Supplier<T> served) {
+        CompletableFuture<T> call = new CompletableFuture<>();
+        boolean isLost = !isCalm && random.nextDouble() < loss;
+        boolean isUnknown = isLost && isCommand && random.nextInt(4) > 0;
+        if (isLost) {
+            later(
+                    10 * delay(),
+                    () -> call.completeExceptionally(
+                            isUnknown
+                                    ? new PaxosException.OutcomeUnknown("lost")
+                                    : new PaxosException.Unavailable("lost")));
+        }
+        if (!isLost || isUnknown) {
+            underWay += isCommand ? 1 : 0;
+            later(isLost && random.nextBoolean() ? 30 * delay() : delay(), () -> {
+                underWay -= isCommand ? 1 : 0;
+                serve(served, isLost ? new CompletableFuture<>() : call);
+            });
+        }
+        return call;
+    }
+
+    private <T> void serve(Supplier<T> served, CompletableFuture<T> call) {
+        try {
+            T answer = served.get();
+            later(delay(), () -> call.complete(answer));
+        } catch (PaxosException.NotHere e) {
+            later(delay(), () -> call.completeExceptionally(e));
+        }
+    }
+
+    private long delay() {
+        if (isCalm) {
+            return random.nextLong(Math.min(delayNanos, 10_000_000));
+        }
+        return random.nextLong(random.nextDouble() < lateness ? 30 * delayNanos : delayNanos);
+    }
+
+    // ---- time
+
+    @Override
+    public void await(String what, Duration within, BooleanSupplier isTrue) {
+        long untilNanos = nowNanos + within.toNanos();
+        while (!isTrue.getAsBoolean()) {
+            if (nowNanos > untilNanos) {
+                throw new AssertionError("not within " + within + ": " + what);
+            }
+            Due next = events.remove();
+            nowNanos = next.nanos();
+            next.action().run();
+        }
+    }
+
+    @Override
+    public void later(long nanos, Runnable action) {
+        events.add(new Due(nowNanos + nanos, order++, action));
+    }
+
+    @Override
+    public long nanoTime() {
+        return nowNanos;
+    }
+
+    @Override
+    public SplittableRandom random() {
+        return random;
+    }
+
+    @Override
+    public Set<Integer> ranges() {
+        return new TreeSet<>(groups.keySet()).tailSet(GroupNames.FIRST);
+    }
+}

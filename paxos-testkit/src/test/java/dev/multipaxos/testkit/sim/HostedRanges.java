@@ -1,0 +1,325 @@
+package dev.multipaxos.testkit.sim;
+
+import dev.multipaxos.Consistency;
+import dev.multipaxos.Freshness;
+import dev.multipaxos.GroupType;
+import dev.multipaxos.PaxosException;
+import dev.multipaxos.Snapshot;
+import dev.multipaxos.StateMachine;
+import dev.multipaxos.ranges.client.Caller;
+import dev.multipaxos.ranges.client.Futures;
+import dev.multipaxos.ranges.client.Groups;
+import dev.multipaxos.ranges.machine.DirectoryMachine;
+import dev.multipaxos.ranges.machine.RangeMachine;
+import dev.multipaxos.ranges.proto.RangesProto.Answer;
+import dev.multipaxos.ranges.proto.RangesProto.Request;
+import dev.multipaxos.ranges.upkeep.Hosting;
+import dev.multipaxos.ranges.upkeep.Policy;
+import dev.multipaxos.ranges.upkeep.Upkeep;
+import dev.multipaxos.ranges.wire.GroupNames;
+import dev.multipaxos.ranges.wire.Messages;
+import dev.multipaxos.runtime.host.HostRuntime;
+import dev.multipaxos.runtime.host.HostedGroup;
+import dev.multipaxos.testkit.ranges.Judge;
+import dev.multipaxos.testkit.ranges.Mortal;
+import dev.multipaxos.testkit.ranges.Scene;
+import dev.multipaxos.testkit.ranges.World;
+import dev.multipaxos.wire.GroupEntry;
+import java.io.IOException;
+import java.io.InputStream;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
+import java.util.function.BooleanSupplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One history of ranges on whole simulated hosts, under the faults of {@link HostChaos}. A call goes to a host of its
+ * group as the application there would make it, so {@code HostClient} is not simulated.
+ */
+final class HostedRanges implements World {
+
+    private static final int SECONDS = 8;
+    private static final Duration DEADLINE = Duration.ofSeconds(3);
+
+    /** Ranges split by their size within a history, and those that were not asked for merge again. */
+    private static final Policy POLICY = new Policy(8 << 10, Long.MAX_VALUE, Duration.ofDays(1), Duration.ofSeconds(2));
+
+    private final SteppedHosts world;
+    private final SplittableRandom random;
+    private final long boundMicros;
+    private final Judge judge;
+    private final GroupType<StateMachine<Request, Answer>, Request, Answer> directoryType;
+    private final GroupType<StateMachine<Request, Answer>, Request, Answer> rangeType;
+    private final Set<HostRuntime> kept = new HashSet<>(); // the lives that have their upkeep
+    private boolean isOver;
+
+    private HostedRanges(long seed) {
+        world = new SteppedHosts(seed);
+        random = world.random;
+        boundMicros = random.nextInt(3) == 0 ? 5_000 : 0;
+        judge = new Judge(this, boundMicros > 0);
+        directoryType = GroupType.of(
+                GroupNames.DIRECTORY_TYPE,
+                name -> new DirectoryMachine(clock(boundMicros, 0)),
+                Messages.REQUESTS,
+                Messages.ANSWERS);
+        rangeType = GroupType.of(GroupNames.RANGE_TYPE, Watched::new, Messages.REQUESTS, Messages.ANSWERS);
+        world.otherTypes = List.of(directoryType, rangeType);
+        world.retention = world.retention.withSnapshotEveryBytes(8 << 10 << random.nextInt(4));
+        world.segmentBytes = 256 << 10;
+    }
+
+    /** Runs a seed. {@return who has seen it} */
+    static Judge run(long seed) {
+        HostedRanges ranges = new HostedRanges(seed);
+        ranges.run();
+        return ranges.judge;
+    }
+
+    private void run() {
+        world.found(random.nextInt(3, 6));
+        keepUp();
+        await(
+                "there is a directory",
+                SteppedHosts.PATIENCE,
+                () -> world.leader(GroupNames.of(GroupNames.DIRECTORY)) != 0);
+        Scene scene = new Scene(this, judge, boundMicros, 100_000_000, DEADLINE);
+        Futures.leave(propose(GroupNames.DIRECTORY, Scene.border(3, true)));
+        for (int clients = 0; clients < 3; clients++) {
+            replaceClient(scene, scene.addClient(() -> !isOver));
+        }
+        rearrange(scene);
+        List<HostChaos.Kind> all = List.of(HostChaos.Kind.values());
+        HostChaos chaos = new HostChaos(
+                world,
+                Stream.generate(() -> any(all)).limit(random.nextInt(2, 14)).toList(),
+                1);
+        chaos.createAll();
+        chaos.rage(SECONDS);
+        isOver = true;
+
+        HostSimulation simulation = new HostSimulation(world);
+        simulation.heal();
+        await("the clients end", SteppedHosts.PATIENCE, scene::haveClientsEnded);
+        simulation.settle();
+        scene.checkEnd(SteppedHosts.PATIENCE);
+    }
+
+    private <T> T any(List<T> all) {
+        return all.get(random.nextInt(all.size()));
+    }
+
+    private void replaceClient(Scene scene, Mortal client) {
+        later(random.nextLong(6_000_000_000L), () -> {
+            if (!isOver) {
+                client.dieAfter(random.nextInt(8));
+                replaceClient(scene, scene.addClient(() -> !isOver));
+            }
+        });
+    }
+
+    /** Splits, merges and moves ranges. */
+    private void rearrange(Scene scene) {
+        later(random.nextLong(1_500_000_000L), () -> {
+            if (isOver) {
+                return;
+            }
+            SteppedHost at = any(world.all());
+            if (at.isUp() && random.nextInt(3) == 0 && !ranges().isEmpty()) {
+                String name = GroupNames.of(any(List.copyOf(ranges())));
+                int from = any(world.all()).id;
+                Futures.leave(from == at.id ? Futures.done() : at.calls().move(name, from, at.id));
+            } else {
+                scene.changeBorder();
+            }
+            rearrange(scene);
+        });
+    }
+
+    // ---- upkeep
+
+    private void keepUp() {
+        for (SteppedHost host : world.up()) {
+            if (kept.add(host.runtime())) {
+                Mortal process = new Mortal(this);
+                Caller caller = new Caller(process, boundMicros > 0 ? clock(boundMicros, 0) : null, DEADLINE);
+                watch(host, host.runtime(), process, new Upkeep(caller, hosting(host, process), POLICY), 0);
+            }
+        }
+        later(world.timing.tick().toNanos(), this::keepUp);
+    }
+
+    /** The upkeep of a host dies within a tick of it, and may have sent something meanwhile. */
+    private void watch(SteppedHost host, HostRuntime life, Mortal process, Upkeep upkeep, long dueNanos) {
+        if (!host.isUp() || !host.runtime().equals(life)) {
+            process.dieAfter(0);
+            kept.remove(life);
+            return;
+        }
+        boolean isDue = nanoTime() >= dueNanos;
+        if (isDue) {
+            upkeep.tick();
+        }
+        long nextNanos = isDue ? nanoTime() + Upkeep.TICK.toNanos() : dueNanos;
+        later(world.timing.tick().toNanos(), () -> watch(host, life, process, upkeep, nextNanos));
+    }
+
+    private Hosting hosting(SteppedHost host, Mortal process) {
+        HostRuntime life = host.runtime();
+        return new Hosting() {
+            @Override
+            public List<Led> led() {
+                return Hosting.led(
+                        host.id, life.groups().stream().map(HostedGroup::status).toList());
+            }
+
+            @Override
+            public CompletableFuture<?> create(int group) {
+                return process.call(() -> life.calls().create(type(group), GroupNames.of(group), 3));
+            }
+
+            @Override
+            public CompletableFuture<?> remove(int range) {
+                return process.call(() -> life.calls().remove(GroupNames.of(range), false));
+            }
+        };
+    }
+
+    // ---- calls
+
+    @Override
+    public CompletableFuture<Answer> propose(int group, Request command) {
+        return call(
+                group,
+                false,
+                new PaxosException.OutcomeUnknown("its host is silent"),
+                (open, left) -> open.node().calls().propose(command, left));
+    }
+
+    @Override
+    public CompletableFuture<Answer> read(int group, Groups.Reach reach, Request query) {
+        Freshness freshness =
+                Freshness.of(reach == Groups.Reach.LINEARIZABLE ? Consistency.LINEARIZABLE : Consistency.LOCAL);
+        return call(
+                group,
+                reach == Groups.Reach.LEADER,
+                new PaxosException.Unavailable("its host is silent"),
+                (open, left) ->
+                        open.node().calls().read(freshness, at -> open.machine().query(query), left));
+    }
+
+    /** Only a host that says that there is no such group is believed; one that names other hosts has refused. */
+    private CompletableFuture<Answer> call(
+            int group,
+            boolean wantsLeader,
+            PaxosException silence,
+            BiFunction<
+                            HostedGroup.Open<StateMachine<Request, Answer>, Request, Answer>,
+                            Duration,
+                            CompletableFuture<Answer>>
+                    call) {
+        String name = GroupNames.of(group);
+        CompletableFuture<Answer> answer = new CompletableFuture<>();
+        later(DEADLINE.plusSeconds(1).toNanos(), () -> answer.completeExceptionally(silence));
+        later(random.nextLong(1_000_000), () -> {
+            List<SteppedHost> own = world.up().stream()
+                    .filter(host -> wantsLeader
+                            ? host.id == world.leader(name)
+                            : host.calls().find(type(group), name) != null)
+                    .toList();
+            if (world.up().isEmpty()) {
+                return;
+            }
+            var unused = any(own.isEmpty() ? world.up() : own)
+                    .calls()
+                    .whenOpen(type(group), name, DEADLINE, call)
+                    .whenComplete(
+                            (result, failure) -> later(random.nextLong(1_000_000), () -> end(answer, result, failure)));
+        });
+        return answer;
+    }
+
+    private static void end(CompletableFuture<Answer> call, Answer result, @Nullable Throwable failure) {
+        if (failure == null) {
+            call.complete(result);
+        } else if (Futures.cause(failure) instanceof PaxosException.NotHere refusal
+                && !refusal.hosts().isEmpty()) {
+            call.completeExceptionally(new PaxosException.Unavailable("the group is elsewhere"));
+        } else {
+            call.completeExceptionally(Futures.cause(failure));
+        }
+    }
+
+    private GroupType<StateMachine<Request, Answer>, Request, Answer> type(int group) {
+        return group == GroupNames.DIRECTORY ? directoryType : rangeType;
+    }
+
+    @Override
+    public Set<Integer> ranges() {
+        return world.catalog().groups().stream()
+                .filter(group -> group.type().equals(GroupNames.RANGE_TYPE))
+                .map(GroupEntry::name)
+                .map(GroupNames::range)
+                .collect(Collectors.toCollection(TreeSet::new));
+    }
+
+    @Override
+    public void await(String what, Duration within, BooleanSupplier isTrue) {
+        world.await(what, within, isTrue);
+    }
+
+    @Override
+    public void later(long nanos, Runnable action) {
+        world.later(nanos, action);
+    }
+
+    @Override
+    public long nanoTime() {
+        return world.nanoTime();
+    }
+
+    @Override
+    public SplittableRandom random() {
+        return random;
+    }
+
+    /** A range that tells the judge what it executes. */
+    private final class Watched implements StateMachine<Request, Answer> {
+        private final RangeMachine range;
+
+        Watched(String name) {
+            range = new RangeMachine(name, Optional::empty);
+        }
+
+        @Override
+        public Answer apply(Context at, Request command) {
+            Answer answer = range.apply(at, command);
+            judge.executed(command, answer);
+            return answer;
+        }
+
+        @Override
+        public Answer query(Request query) {
+            return range.query(query);
+        }
+
+        @Override
+        public Snapshot snapshot() {
+            return range.snapshot();
+        }
+
+        @Override
+        public void restore(InputStream in) throws IOException {
+            range.restore(in);
+        }
+    }
+}

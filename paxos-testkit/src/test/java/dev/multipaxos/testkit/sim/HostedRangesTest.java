@@ -1,0 +1,35 @@
+package dev.multipaxos.testkit.sim;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/** Ranges on whole hosts. {@code -Dhosted.seeds} says how many seeds, and {@code -Dhosted.first} the first. */
+class HostedRangesTest {
+
+    private static final long FIRST = Long.getLong("hosted.first", 1);
+
+    static LongStream seeds() {
+        return LongStream.range(FIRST, FIRST + Long.getLong("hosted.seeds", 12));
+    }
+
+    @ParameterizedTest(name = "seed {0}")
+    @MethodSource("seeds")
+    void transactions_keep_their_promises_under_the_faults_of_a_seed(long seed) {
+        try {
+            HostedRanges.run(seed);
+        } catch (AssertionError | RuntimeException e) {
+            throw new AssertionError("seed " + seed + ": " + e.getMessage(), e);
+        }
+    }
+
+    @Test
+    void a_seed_commits_transactions_and_runs_the_same_way_each_time() {
+        var first = HostedRanges.run(1);
+        assertThat(first.commits()).isPositive();
+        assertThat(HostedRanges.run(1).fingerprint()).isEqualTo(first.fingerprint());
+    }
+}

@@ -1,0 +1,219 @@
+package dev.multipaxos.testkit.sim;
+
+import java.util.List;
+
+/**
+ * Bugs in transactions over ranges, each against a rule of {@code docs/internals/ranges.md}. The histories of the
+ * machines alone must find them, but for those that need a rare order of events: a test spells that out.
+ */
+final class RangeMutants {
+
+    private static final String MODEL = "testkit.ranges.RangeModelTest.every_history_keeps_the_promises";
+    private static final String STEPS = "ranges.machine.TransferStepsTest.";
+
+    private RangeMutants() {}
+
+    private static Mutant of(String type, String name, String breaks, String original, String replacement) {
+        return Mutant.ranges(type, name, breaks, original, replacement).foundBy(MODEL);
+    }
+
+    static List<Mutant> commits() {
+        return List.of(
+                of(
+                        "machine/Commits",
+                        "READ_NOT_VERIFIED",
+                        "a key that was read may have a newer version",
+                        "if (changed != null) {",
+                        "if (changed != null && !keys.isOneKey()) {"),
+                of(
+                        "machine/Commits",
+                        "SPAN_NOT_VERIFIED",
+                        "of a span that was read only the first key is verified",
+                        "newest = state.versions.next(keys, newest);",
+                        "newest = null;"),
+                of(
+                        "machine/Commits",
+                        "READ_PASSES_A_HELD_WRITE",
+                        "a key that was read may be held for writing",
+                        "return held(keys.start(), writer);",
+                        ""),
+                of(
+                        "machine/RangeState",
+                        "READ_IGNORES_HELD_WRITES",
+                        "a read is taken for sure beyond a held write",
+                        "return writer == null ? clock : writer.getTimestamp() - 1;",
+                        "return clock;"),
+                of(
+                        "machine/Commits",
+                        "WRITE_PASSES_A_HELD_READ",
+                        "a key that is held for reading is written",
+                        "state.holds.reader(key);",
+                        "null;"),
+                of(
+                        "machine/Holds",
+                        "WRITE_PASSES_A_HELD_SPAN",
+                        "a key in a span that is held for reading is written",
+                        "spanReaders.add(transaction);",
+                        ""),
+                of(
+                        "machine/RangeMachine",
+                        "DECIDED_BELOW_PREPARED",
+                        "a commit's timestamp may be below a prepared one",
+                        "command.getSeen()));\n        if",
+                        "command.hasDecide() ? 0 : command.getSeen()));\n        if"),
+                of(
+                        "machine/Commits",
+                        "FINISH_DOES_NOT_RAISE_CLOCK",
+                        "keys are let go with the clock below their versions",
+                        "state.hear(decision.getTimestamp());",
+                        ""),
+                of(
+                        "machine/Commits",
+                        "DECIDED_AFTER_THE_END",
+                        "a transaction commits behind its end",
+                        "state.clock > decide.getEnd()",
+                        "false"),
+                of(
+                        "client/Commit",
+                        "DECIDED_BY_THE_LATEST_END",
+                        "a transaction commits until the last of its ends",
+                        ".min()",
+                        ".max()"),
+                of(
+                        "machine/Commits",
+                        "ASKED_TOO_EARLY",
+                        "a transaction is called aborted before its end",
+                        "state.clock > holder.getEnd()",
+                        "true"),
+                of(
+                        "client/Settlement",
+                        "FORGOTTEN_TOO_EARLY",
+                        "a commit is forgotten while it is being finished",
+                        "commit.getTimestamp())",
+                        "commit.getTimestamp()).applyToEither(Futures.done(), first -> first)"),
+                of(
+                        "client/Commit",
+                        "CLIENT_BELIEVES_ASK",
+                        "a client whose answer is lost asks whether it has committed",
+                        "setDecide(decide))",
+                        """
+                        setDecide(decide))
+                        .exceptionallyCompose(lost -> caller.groups.sleep(3_000_000_000L)
+                                .thenCompose(slept -> propose(coordinator, Request.newBuilder().setTime(time)
+                                        .setAsk(prepared.get(0).answer().getHolder())))
+                                .thenCompose(asked -> asked.answer().getStatus() == Status.LATE
+                                        ? completedFuture(asked) : failedFuture(lost)))"""),
+                of(
+                        "client/Commit",
+                        "READERS_ARE_NOT_CHECKED",
+                        "a transaction that only reads is not certified",
+                        "return check();",
+                        "return completedFuture(UNCHANGED);"),
+                of(
+                        "machine/RangeState",
+                        "HELD_LOST_IN_SNAPSHOT",
+                        "a snapshot forgets the prepared transactions",
+                        "state.holds.add(Messages.next(in, Held.parser()));",
+                        "Messages.next(in, Held.parser());"),
+                of(
+                        "machine/RangeState",
+                        "DECIDED_LOST_IN_SNAPSHOT",
+                        "a snapshot forgets the commits that are not finished",
+                        "state.decided.put(decision.getTransaction(), decision);",
+                        ""),
+                of(
+                        "upkeep/Keeper",
+                        "DEAD_CLIENT_HOLDS_FOR_EVER",
+                        "nobody moves the clock of an idle coordinator on",
+                        "resolve(range, holder, true)",
+                        "resolve(range, holder, false)"));
+    }
+
+    static List<Mutant> reads() {
+        return List.of(
+                of(
+                        "client/RangeClient",
+                        "GET_PASSES_A_HELD_WRITE",
+                        "a single read does not wait for a held write",
+                        "Integer.MAX_VALUE",
+                        "0"),
+                of(
+                        "machine/Reads",
+                        "VIEW_AHEAD_OF_THE_CLOCK",
+                        "a view is answered above the range's clock",
+                        "if (at > state.clock) {",
+                        "if (false) {"),
+                of(
+                        "machine/Reads",
+                        "VIEW_IGNORES_HELD_WRITES",
+                        "a view passes a write that may commit below it",
+                        "writer.getTimestamp() <= at || ",
+                        ""),
+                of(
+                        "client/Sight",
+                        "VIEW_MISSES_OWN_WRITES",
+                        "a view may be older than what its client has seen",
+                        "long seen = client.caller.seen();",
+                        "long seen = 0;"),
+                of(
+                        "client/Work",
+                        "COMMIT_WAIT_SKIPPED",
+                        "a commit is acknowledged before its timestamp is past",
+                        "if (newest == 0) {",
+                        "if (true) {"),
+                of(
+                        "client/Sight",
+                        "VIEW_TELLS_THE_FUTURE",
+                        "a view ends before what it has seen is past",
+                        "ageMicros == 0 && newest > 0",
+                        "false"),
+                of(
+                        "client/Cache",
+                        "CACHE_KEEPS_WHAT_HAS_CHANGED",
+                        "a cache does not drop the keys that it is told",
+                        "changes.getKeysList().forEach(this::remove);",
+                        ""));
+    }
+
+    static List<Mutant> transfers() {
+        return List.of(
+                of(
+                        "machine/TransferSteps",
+                        "OPENED_BEFORE_DRAINED",
+                        "keys go to another range while they are held",
+                        "if (held != null) {",
+                        "if (false) {"),
+                of(
+                        "machine/TransferSteps",
+                        "CLOCK_NOT_HANDED_OVER",
+                        "the receiver's clock may be below the giver's",
+                        "state.hear(giversClock);",
+                        ""),
+                of(
+                        "machine/TransferSteps",
+                        "SEALED_KEYS_ARE_WRITTEN",
+                        "a sealed range keeps its keys",
+                        "state.span = state.span.below(given(state).start());",
+                        ""),
+                of(
+                        "upkeep/Keeper",
+                        "REMOVED_WITH_A_COMMIT",
+                        "an emptied range goes before its commits are finished",
+                        "getDecisionsCount() > 0",
+                        "getDecisionsCount() < 0"),
+                of(
+                                "machine/Versions",
+                                "DELETED_KEY_RETURNS",
+                                "a deletion is collected before the receiver has it",
+                                "!version.hasValue() && keepsDeletions",
+                                "false")
+                        .foundBy(STEPS + "a_key_that_is_deleted_during_a_long_transfer_stays_deleted"),
+                of(
+                                "machine/TransferSteps",
+                                "REMOVED_RANGE_OPENS_AGAIN",
+                                "a group that was created again gets keys",
+                                "taking.getToken() == step.getToken()",
+                                "true")
+                        .foundBy(STEPS + "a_group_that_a_late_driver_has_created_again_gets_no_keys"));
+    }
+}
