@@ -3,6 +3,7 @@ package dev.multipaxos.ranges.client;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
+import dev.multipaxos.PaxosException;
 import dev.multipaxos.Timing;
 import dev.multipaxos.ranges.RangesException;
 import dev.multipaxos.ranges.proto.RangesProto.Interval;
@@ -22,6 +23,10 @@ final class Time {
     private static final long BOUNDED_NANOS = 10_000_000;
     private static final long HYBRID_NANOS = 10_000_000_000L;
 
+    // An answer that takes longer is no reading, and so many are asked for.
+    private static final long TRIP_NANOS_MAX = 1_000_000_000;
+    private static final int ASKED_MAX = 8;
+
     /** True time was within the interval at some moment between the two monotonic times. */
     private record Reading(Interval interval, long askedNanos, long answeredNanos) {}
 
@@ -30,6 +35,7 @@ final class Time {
     private final Supplier<CompletableFuture<Interval>> lender;
     private volatile @Nullable Reading last;
     private final SharedCall<Reading> borrowing = new SharedCall<>();
+    private volatile long tripNanos; // of the last question
 
     Time(Groups groups, @Nullable Supplier<Interval> own, Supplier<CompletableFuture<Interval>> lender) {
         this.groups = groups;
@@ -59,17 +65,34 @@ final class Time {
     private CompletableFuture<Reading> renew() {
         Supplier<Interval> clock = own;
         return clock != null
-                ? take(() -> Futures.done().thenApply(nothing -> clock.get()))
-                : borrowing.join(() -> take(lender));
+                ? take(() -> Futures.done().thenApply(nothing -> clock.get())).thenApply(this::keep)
+                : borrowing.join(() -> borrow(ASKED_MAX));
+    }
+
+    /** The time of a slow answer may be far ahead, and all who write behind it would wait for that to pass. */
+    private CompletableFuture<Reading> borrow(int triesLeft) {
+        return take(lender).thenCompose(reading -> {
+            long usualNanos = Math.min(2 * tripNanos + BOUNDED_NANOS, TRIP_NANOS_MAX);
+            tripNanos = reading.answeredNanos() - reading.askedNanos();
+            if (tripNanos <= usualNanos || !reading.interval().getBounded()) {
+                return completedFuture(keep(reading));
+            }
+            return triesLeft > 1
+                    ? borrow(triesLeft - 1)
+                    : failedFuture(new PaxosException.Unavailable("the hosts take " + tripNanos / 1_000_000
+                            + " ms to tell the time, which makes its bound too wide. Try again, or give this client"
+                            + " a clock with a bound (Ranges.Builder.clock)"));
+        });
     }
 
     private CompletableFuture<Reading> take(Supplier<CompletableFuture<Interval>> clock) {
         long askedNanos = groups.nanoTime();
-        return clock.get().thenApply(interval -> {
-            Reading reading = new Reading(interval, askedNanos, groups.nanoTime());
-            last = reading;
-            return reading;
-        });
+        return clock.get().thenApply(interval -> new Reading(interval, askedNanos, groups.nanoTime()));
+    }
+
+    private Reading keep(Reading reading) {
+        last = reading;
+        return reading;
     }
 
     /** The monotonic clock may be as wrong as leases allow. */

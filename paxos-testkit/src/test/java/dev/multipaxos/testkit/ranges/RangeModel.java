@@ -10,6 +10,7 @@ import dev.multipaxos.ranges.machine.RangeMachine;
 import dev.multipaxos.ranges.proto.RangesProto.Answer;
 import dev.multipaxos.ranges.proto.RangesProto.Arrival;
 import dev.multipaxos.ranges.proto.RangesProto.Request;
+import dev.multipaxos.ranges.proto.RangesProto.Request.KindCase;
 import dev.multipaxos.ranges.proto.RangesProto.Transfer;
 import dev.multipaxos.ranges.upkeep.Hosting;
 import dev.multipaxos.ranges.upkeep.Policy;
@@ -37,7 +38,7 @@ import java.util.function.Supplier;
 final class RangeModel implements World {
 
     /** A message mostly takes up to one of these. With the last, versions grow old within a history. */
-    private static final long[] DELAYS_NANOS = {2_000_000, 30_000_000, 30_000_000, 200_000_000, 3_000_000_000L};
+    private static final long[] DELAYS_NANOS = {2_000_000, 10_000_000, 30_000_000, 200_000_000, 3_000_000_000L};
 
     /** Clocks without a bound differ by up to one of these. */
     private static final long[] SKEWS_MICROS = {1, 50_000, 3_000_000, 3_600_000_000L};
@@ -45,6 +46,19 @@ final class RangeModel implements World {
     private static final Policy BY_HAND =
             new Policy(Long.MAX_VALUE, Long.MAX_VALUE, Duration.ofDays(1), Duration.ofDays(1));
     private static final int HOSTS = 2;
+
+    /** In each history the requests of one of these kinds are mostly slow, so that others overtake them. */
+    private static final List<KindCase> SLOW = List.of(
+            KindCase.KIND_NOT_SET,
+            KindCase.PREPARE,
+            KindCase.DECIDE,
+            KindCase.DECIDE,
+            KindCase.FINISH,
+            KindCase.FINISH,
+            KindCase.COMMIT,
+            KindCase.READ,
+            KindCase.RECEIVE,
+            KindCase.OPEN);
 
     private record Due(long nanos, long order, Runnable action) implements Comparable<Due> {
         @Override
@@ -69,13 +83,14 @@ final class RangeModel implements World {
     private boolean isCalm = true;
     private double lateness;
     private double loss;
+    private KindCase slow = KindCase.KIND_NOT_SET;
 
     private RangeModel(long seed) {
         random = new SplittableRandom(seed);
         delayNanos = DELAYS_NANOS[random.nextInt(DELAYS_NANOS.length)];
-        boundMicros = random.nextInt(3) == 0 ? Math.min(delayNanos / 1_000 * random.nextInt(1, 9), 100_000) : 0;
+        boundMicros = random.nextInt(3) == 0 ? Math.min(delayNanos / 1_000 << random.nextInt(1, 8), 400_000) : 0;
         skewMicros = boundMicros > 0 ? boundMicros : SKEWS_MICROS[random.nextInt(SKEWS_MICROS.length)];
-        tickNanos = Math.max(8 * delayNanos, Upkeep.TICK.toNanos() / 8);
+        tickNanos = Math.max(8 * delayNanos, Upkeep.TICK.toNanos());
         deadline = Duration.ofNanos(Math.max(20 * delayNanos, 4_000_000_000L));
         judge = new Judge(this, boundMicros > 0);
     }
@@ -97,22 +112,26 @@ final class RangeModel implements World {
         isCalm = false;
         lateness = random.nextBoolean() ? 0 : random.nextDouble(0.08);
         loss = random.nextBoolean() ? 0 : random.nextDouble(0.05);
+        slow = SLOW.get(random.nextInt(SLOW.size()));
+        boolean rearranges = random.nextInt(3) == 0;
+        for (int changes = rearranges ? random.nextInt(1, 4) : 0; changes > 0; changes--) {
+            underWay++;
+            later(changes == 1 ? 0 : random.nextLong(30 * delayNanos), () -> {
+                underWay--;
+                scene.changeBorder();
+            });
+        }
         for (int host = 0; host < HOSTS; host++) {
             startHost(host);
         }
         for (int clients = random.nextInt(2, 5); clients > 0; clients--) {
-            int[] left = {random.nextInt(1, 5)};
+            int[] left = {random.nextInt(1, rearranges ? 9 : 5)};
             Mortal client = scene.addClient(() -> left[0]-- > 0);
             client.dieAfter(random.nextInt(1, 60));
         }
-        for (int changes = random.nextBoolean() ? 0 : random.nextInt(1, 4); changes > 0; changes--) {
-            later(random.nextLong(20 * delayNanos), scene::changeBorder);
-        }
         await("the clients end", deadline.multipliedBy(400), scene::haveClientsEnded);
         isCalm = true;
-        later(20 * delayNanos, () -> underWay--); // The operator's last wish is on its way by then.
-        underWay++;
-        await("no command is on its way", deadline.multipliedBy(400), () -> underWay == 0);
+        await("no command is on its way", deadline.multipliedBy(400), () -> underWay == 0 && scene.haveClientsEnded());
         scene.checkEnd(Duration.ofNanos(40 * tickNanos).plusSeconds(10).plus(deadline.multipliedBy(20)));
     }
 
@@ -173,7 +192,7 @@ final class RangeModel implements World {
 
             @Override
             public CompletableFuture<?> create(int group) {
-                return process.call(() -> exchange(true, () -> {
+                return process.call(() -> exchange(true, false, () -> {
                     RangeModel.this.create(group);
                     return true;
                 }));
@@ -181,7 +200,7 @@ final class RangeModel implements World {
 
             @Override
             public CompletableFuture<?> remove(int range) {
-                return process.call(() -> exchange(true, () -> groups.remove(range) != null));
+                return process.call(() -> exchange(true, false, () -> groups.remove(range) != null));
             }
         };
         Caller caller = new Caller(process, boundMicros > 0 ? clock(boundMicros, 0) : null, deadline);
@@ -193,7 +212,8 @@ final class RangeModel implements World {
             startHost(host);
         } else {
             upkeep.tick();
-            later(random.nextLong(tickNanos / 2, tickNanos), () -> tick(host, process, upkeep));
+            long nanos = nowNanos < 30 * delayNanos ? 8 * delayNanos : tickNanos; // Most happens in the beginning.
+            later(random.nextLong(nanos / 2, nanos), () -> tick(host, process, upkeep));
         }
     }
 
@@ -201,14 +221,14 @@ final class RangeModel implements World {
 
     @Override
     public CompletableFuture<Answer> propose(int group, Request command) {
-        return exchange(true, () -> group(group).apply(nowNanos, command));
+        return exchange(true, command.getKindCase() == slow, () -> group(group).apply(nowNanos, command));
     }
 
     @Override
     public CompletableFuture<Answer> read(int group, Groups.Reach reach, Request query) {
         boolean mayLag =
                 !isCalm && (reach == Groups.Reach.NEAREST || (reach == Groups.Reach.LEADER && random.nextInt(8) == 0));
-        return exchange(false, () -> group(group).query(query, mayLag));
+        return exchange(false, query.getKindCase() == slow, () -> group(group).query(query, mayLag));
     }
 
     private ModelGroup group(int group) {
@@ -220,7 +240,7 @@ final class RangeModel implements World {
     }
 
     /** A call that is lost fails. If it is a command whose outcome is unknown, it may still be executed, much later. */
-    private <T> CompletableFuture<T> exchange(boolean isCommand, Supplier<T> served) {
+    private <T> CompletableFuture<T> exchange(boolean isCommand, boolean isSlow, Supplier<T> served) {
         CompletableFuture<T> call = new CompletableFuture<>();
         boolean isLost = !isCalm && random.nextDouble() < loss;
         boolean isUnknown = isLost && isCommand && random.nextInt(4) > 0;
@@ -234,7 +254,7 @@ final class RangeModel implements World {
         }
         if (!isLost || isUnknown) {
             underWay += isCommand ? 1 : 0;
-            later(isLost && random.nextBoolean() ? 30 * delay() : delay(), () -> {
+            later((isLost || isSlow) && random.nextBoolean() ? 30 * delay() : delay(), () -> {
                 underWay -= isCommand ? 1 : 0;
                 serve(served, isLost ? new CompletableFuture<>() : call);
             });

@@ -1,12 +1,15 @@
 package dev.multipaxos.testkit.ranges;
 
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
 import dev.multipaxos.ranges.client.Borders;
 import dev.multipaxos.ranges.client.Caller;
-import dev.multipaxos.ranges.client.Futures;
 import dev.multipaxos.ranges.client.Groups;
+import dev.multipaxos.ranges.proto.RangesProto.Answer;
 import dev.multipaxos.ranges.proto.RangesProto.Border;
 import dev.multipaxos.ranges.proto.RangesProto.Nothing;
 import dev.multipaxos.ranges.proto.RangesProto.Request;
+import dev.multipaxos.ranges.proto.RangesProto.Status;
 import dev.multipaxos.ranges.proto.RangesProto.Summary;
 import dev.multipaxos.ranges.wire.GroupNames;
 import dev.multipaxos.testkit.history.Transaction;
@@ -14,7 +17,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
-import java.util.SplittableRandom;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
@@ -39,6 +41,7 @@ public final class Scene {
 
     private final List<Customer> customers = new ArrayList<>();
     private final List<CompletableFuture<Void>> runs = new ArrayList<>();
+    private final List<CompletableFuture<Answer>> wishes = new ArrayList<>(); // for other borders
     private int elements;
 
     /**
@@ -61,7 +64,7 @@ public final class Scene {
     }
 
     /**
-     * Starts a client.
+     * Starts a client. Some come late, and have heard no clock of a range by then.
      *
      * @param goesOn is asked before each operation
      * @return its process
@@ -69,7 +72,8 @@ public final class Scene {
     public Mortal addClient(BooleanSupplier goesOn) {
         Customer customer = new Customer(this, customers.size() + 1);
         customers.add(customer);
-        runs.add(customer.run(goesOn));
+        long lateNanos = world.random().nextInt(3) == 0 ? world.random().nextLong(16 * paceNanos) : 0;
+        runs.add(customer.process.sleep(lateNanos).thenCompose(slept -> customer.run(goesOn)));
         return customer.process;
     }
 
@@ -82,11 +86,13 @@ public final class Scene {
                 .build();
     }
 
-    /** Asks for a random split or merge, and does not wait. */
+    /** Asks for a split at a random key, or for a merge if a range begins there, and does not wait. */
     public void changeBorder() {
-        SplittableRandom random = world.random();
-        Futures.leave(
-                world.propose(GroupNames.DIRECTORY, border(random.nextInt(1, Values.KEYS), random.nextBoolean())));
+        int key = world.random().nextInt(1, Values.KEYS);
+        wishes.add(world.propose(GroupNames.DIRECTORY, border(key, true))
+                .thenCompose(split -> split.getStatus() == Status.DONE
+                        ? world.propose(GroupNames.DIRECTORY, border(key, false))
+                        : completedFuture(split)));
     }
 
     public boolean haveClientsEnded() {
@@ -96,7 +102,7 @@ public final class Scene {
                 return false;
             }
         }
-        return true;
+        return wishes.stream().allMatch(CompletableFuture::isDone);
     }
 
     /** Waits until the hosts alone have finished all that was left, reads everything, and judges the history. */

@@ -33,11 +33,15 @@ public interface World {
     /** {@return the numbers of the ranges that have groups} */
     Set<Integer> ranges();
 
-    /** {@return a clock that is off by up to its bound, each time anew; with a bound of 0, a hybrid one} */
+    /** {@return a clock that is off by its whole bound, or each time by another part of it; a hybrid one for 0} */
     default Supplier<Interval> clock(long boundMicros, long skewMicros) {
+        int side = random().nextInt(-1, 2);
         return () -> {
             long now = EPOCH + nanoTime() / 1_000;
-            long shown = now + (boundMicros == 0 ? skewMicros : random().nextLong(1 - boundMicros, boundMicros));
+            long error = side == 0 && boundMicros > 0
+                    ? random().nextLong(1 - boundMicros, boundMicros)
+                    : side * (boundMicros - 1);
+            long shown = now + (boundMicros == 0 ? skewMicros : error);
             return Interval.newBuilder()
                     .setEarliest(shown - boundMicros)
                     .setLatest(shown + boundMicros)

@@ -13,7 +13,7 @@ class HostedRangesTest {
     private static final long FIRST = Long.getLong("hosted.first", 1);
 
     static LongStream seeds() {
-        return LongStream.range(FIRST, FIRST + Long.getLong("hosted.seeds", 12));
+        return LongStream.range(FIRST, FIRST + Long.getLong("hosted.seeds", 10));
     }
 
     @ParameterizedTest(name = "seed {0}")

@@ -132,6 +132,13 @@ final class RangeMutants {
     static List<Mutant> reads() {
         return List.of(
                 of(
+                                "client/Time",
+                                "SLOW_TIME_IS_BELIEVED",
+                                "the time of a slow answer drags the ranges ahead",
+                                "tripNanos <= usualNanos",
+                                "true")
+                        .foundBy("ranges.client.TimeTest.the_time_of_a_slow_answer_is_asked_for_again"),
+                of(
                         "client/RangeClient",
                         "GET_PASSES_A_HELD_WRITE",
                         "a single read does not wait for a held write",
@@ -162,11 +169,12 @@ final class RangeMutants {
                         "if (newest == 0) {",
                         "if (true) {"),
                 of(
-                        "client/Sight",
-                        "VIEW_TELLS_THE_FUTURE",
-                        "a view ends before what it has seen is past",
-                        "ageMicros == 0 && newest > 0",
-                        "false"),
+                                "client/Sight",
+                                "VIEW_TELLS_THE_FUTURE",
+                                "a view ends before what it has seen is past",
+                                "ageMicros == 0 && newest > 0",
+                                "false")
+                        .foundBy("ranges.client.TimeTest.a_view_ends_when_what_it_has_seen_is_surely_past"),
                 of(
                         "client/Cache",
                         "CACHE_KEEPS_WHAT_HAS_CHANGED",
@@ -196,11 +204,12 @@ final class RangeMutants {
                         "state.span = state.span.below(given(state).start());",
                         ""),
                 of(
-                        "upkeep/Keeper",
-                        "REMOVED_WITH_A_COMMIT",
-                        "an emptied range goes before its commits are finished",
-                        "getDecisionsCount() > 0",
-                        "getDecisionsCount() < 0"),
+                                "upkeep/Keeper",
+                                "REMOVED_WITH_A_COMMIT",
+                                "an emptied range goes before its commits are finished",
+                                "getDecisionsCount() > 0",
+                                "getDecisionsCount() < 0")
+                        .foundBy("ranges.upkeep.KeeperTest.an_emptied_range_stays_until_its_commits_are_finished"),
                 of(
                                 "machine/Versions",
                                 "DELETED_KEY_RETURNS",

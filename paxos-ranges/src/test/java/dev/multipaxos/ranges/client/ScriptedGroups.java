@@ -1,0 +1,44 @@
+package dev.multipaxos.ranges.client;
+
+import dev.multipaxos.ranges.proto.RangesProto.Answer;
+import dev.multipaxos.ranges.proto.RangesProto.Request;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+
+/** Groups that answer at once as a test says, and a time that passes only when the test or a sleeper moves it. */
+public final class ScriptedGroups implements Groups {
+
+    public long nanos;
+
+    private final Function<Request, CompletableFuture<Answer.Builder>> script;
+
+    public ScriptedGroups(Function<Request, CompletableFuture<Answer.Builder>> script) {
+        this.script = script;
+    }
+
+    @Override
+    public CompletableFuture<Answer> propose(int group, Request command) {
+        return script.apply(command).thenApply(Answer.Builder::build);
+    }
+
+    @Override
+    public CompletableFuture<Answer> read(int group, Reach reach, Request query) {
+        return propose(group, query);
+    }
+
+    @Override
+    public CompletableFuture<Void> sleep(long duration) {
+        nanos += duration;
+        return Futures.done();
+    }
+
+    @Override
+    public long nanoTime() {
+        return nanos;
+    }
+
+    @Override
+    public long random() {
+        return nanos;
+    }
+}
