@@ -33,6 +33,10 @@
       <groupId>dev.multipaxos</groupId>
       <artifactId>paxos-sql</artifactId>
     </dependency>
+    <dependency>
+      <groupId>dev.multipaxos</groupId>
+      <artifactId>paxos-ranges</artifactId>
+    </dependency>
     <!-- for the checker of histories -->
     <dependency>
       <groupId>dev.multipaxos</groupId>

@@ -1,0 +1,28 @@
+package dev.multipaxos.examples.ledger;
+
+import dev.multipaxos.Membership;
+import dev.multipaxos.PaxosHost;
+import dev.multipaxos.ranges.RangeServer;
+import dev.multipaxos.storage.FileStorage;
+import dev.multipaxos.transport.netty.NettyTransport;
+import java.nio.file.Path;
+
+/** A server of a sorted map. Start it three times: with 1, 2 and 3. Then run {@link HelloRangesClient}. */
+public final class HelloRanges {
+
+    private HelloRanges() {}
+
+    public static void main(String[] args) {
+        if (args.length != 1 || !args[0].matches("[123]")) {
+            System.err.println("usage: HelloRanges 1|2|3");
+            System.exit(2);
+        }
+        int id = Integer.parseInt(args[0]);
+        PaxosHost.Builder host = PaxosHost.builder()
+                .member(id, Membership.of("1=127.0.0.1:7201", "2=127.0.0.1:7202", "3=127.0.0.1:7203"))
+                .storage(FileStorage.at(Path.of("data", "ranges-" + id)))
+                .transport(NettyTransport.tcp());
+        RangeServer server = RangeServer.on(host).start(); // keeps the process alive
+        System.out.println("serving on " + server.host().address());
+    }
+}
