@@ -18,6 +18,12 @@
       <groupId>dev.multipaxos</groupId>
       <artifactId>paxos-core</artifactId>
     </dependency>
+    <!-- only for RangesPage, whose users have it anyway -->
+    <dependency>
+      <groupId>dev.multipaxos</groupId>
+      <artifactId>paxos-ranges</artifactId>
+      <optional>true</optional>
+    </dependency>
     <dependency>
       <groupId>org.slf4j</groupId>
       <artifactId>slf4j-api</artifactId>

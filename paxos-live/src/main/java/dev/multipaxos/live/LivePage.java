@@ -1,11 +1,8 @@
 package dev.multipaxos.live;
 
 import dev.multipaxos.PaxosNode;
-import java.io.IOException;
-import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.net.URI;
-import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Objects;
 import java.util.stream.Stream;
@@ -26,24 +23,20 @@ public final class LivePage implements AutoCloseable {
     private final @Nullable MemberView member;
     private final OtherPages others;
     private final PageServer server;
-    private final Place place;
     private final String page;
 
     private LivePage(@Nullable PaxosNode<?, ?> node, String address, String[] others) {
-        this.place = Place.of(address);
+        Place place = Place.of(address);
         this.others = new OtherPages(Stream.of(others).map(Place::of).toList());
-        this.page = page();
+        this.page = PageServer.resource("live.html");
         this.member = node == null ? null : new MemberView(node);
         try {
-            this.server = new PageServer(place, this::find);
-        } catch (IOException e) {
+            this.server = PageServer.at(place, this::find);
+        } catch (UncheckedIOException e) {
             if (member != null) {
                 member.close();
             }
-            throw new UncheckedIOException(
-                    "the live page cannot listen on " + place + ": " + e.getMessage()
-                            + "; give it another port, or 0 for any that is free",
-                    e);
+            throw e;
         }
     }
 
@@ -76,15 +69,7 @@ public final class LivePage implements AutoCloseable {
 
     /** {@return what to open in a browser} */
     public URI address() {
-        return URI.create("http://" + new Place(place.host(), server.port()) + "/");
-    }
-
-    private static String page() {
-        try (InputStream in = Objects.requireNonNull(LivePage.class.getResourceAsStream("live.html"))) {
-            return new String(in.readAllBytes(), StandardCharsets.UTF_8);
-        } catch (IOException e) {
-            throw new UncheckedIOException("the live page is not in its jar", e);
-        }
+        return server.address();
     }
 
     private PageServer.@Nullable Reply find(String path) {

@@ -3,15 +3,18 @@ package dev.multipaxos.live;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
+import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -38,18 +41,14 @@ final class PageServer implements AutoCloseable {
     }
 
     private final ServerSocket listening;
+    private final String host;
     private final boolean anyHost;
     private final Function<String, @Nullable Reply> pages;
     private final Deque<Socket> connections = new ArrayDeque<>(); // the eldest first; guarded by itself
     private boolean closed; // guarded by connections
 
-    /**
-     * Listens.
-     *
-     * @param place where
-     * @param pages finds what is at a path; null if nothing is
-     */
-    PageServer(Place place, Function<String, @Nullable Reply> pages) throws IOException {
+    private PageServer(Place place, Function<String, @Nullable Reply> pages) throws IOException {
+        this.host = place.host();
         this.anyHost = !place.isLoopback();
         this.pages = pages;
         this.listening = new ServerSocket();
@@ -66,7 +65,38 @@ final class PageServer implements AutoCloseable {
         begin("paxos-live-" + port(), this::accept);
     }
 
-    int port() {
+    /**
+     * Listens.
+     *
+     * @param place where
+     * @param pages finds what is at a path; null if nothing is
+     * @throws UncheckedIOException if it cannot listen there
+     */
+    static PageServer at(Place place, Function<String, @Nullable Reply> pages) {
+        try {
+            return new PageServer(place, pages);
+        } catch (IOException e) {
+            throw new UncheckedIOException(
+                    "the live page cannot listen on " + place + ": " + e.getMessage()
+                            + "; give it another port, or 0 for any that is free",
+                    e);
+        }
+    }
+
+    /** {@return the text of a page in this module's jar} */
+    static String resource(String name) {
+        try (InputStream in = Objects.requireNonNull(PageServer.class.getResourceAsStream(name), name)) {
+            return new String(in.readAllBytes(), StandardCharsets.UTF_8);
+        } catch (IOException e) {
+            throw new UncheckedIOException(name + " cannot be read from its jar", e);
+        }
+    }
+
+    URI address() {
+        return URI.create("http://" + new Place(host, port()) + "/");
+    }
+
+    private int port() {
         return listening.getLocalPort();
     }
 

@@ -1,6 +1,7 @@
 package dev.multipaxos.live;
 
 import dev.multipaxos.PaxosNode;
+import dev.multipaxos.ranges.Ranges;
 
 /** What {@code docs/guide/live-page.md} shows, so that it compiles; tests take ports that are free. */
 final class GuideExample {
@@ -9,6 +10,11 @@ final class GuideExample {
 
     static LivePage open(PaxosNode<?, ?> node) {
         LivePage page = LivePage.of(node, "8081", "localhost:8082", "localhost:8083");
+        return page;
+    }
+
+    static RangesPage open(Ranges ranges) {
+        RangesPage page = RangesPage.of(ranges, "8080");
         return page;
     }
 }

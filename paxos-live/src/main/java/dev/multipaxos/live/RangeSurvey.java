@@ -1,0 +1,122 @@
+package dev.multipaxos.live;
+
+import dev.multipaxos.ranges.RangeStatus;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * What the ranges said last. Asking them may take as long as the client's deadline, so a look never waits for it: it
+ * only has a thread ask again, one at a time. Without looks nothing is asked. Thread-safe; all state is guarded by this.
+ */
+final class RangeSurvey implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(RangeSurvey.class);
+    private static final long PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    /** After so long without a look, a rate would tell more of the past than of the present. */
+    private static final long UNWATCHED_NANOS = TimeUnit.SECONDS.toNanos(10);
+
+    private final Supplier<List<RangeStatus>> status;
+    private final LongSupplier nanos;
+    private final CallRates rates = new CallRates();
+
+    private List<Map<String, @Nullable Object>> ranges = List.of(); // empty until the first answer
+    private long rangesNanos; // when they were asked for
+    private String problem = ""; // why the last question has failed
+    private @Nullable Thread asker;
+    private long askedNanos;
+    private long endedNanos;
+    private boolean closed;
+
+    RangeSurvey(Supplier<List<RangeStatus>> status, LongSupplier nanos) {
+        this.status = status;
+        this.nanos = nanos;
+        this.endedNanos = nanos.getAsLong() - PAUSE_NANOS;
+    }
+
+    /** {@return what is known, for {@link Json}} */
+    synchronized Map<String, Object> look() {
+        long now = nanos.getAsLong();
+        if (asker == null && !closed && now - endedNanos >= PAUSE_NANOS) {
+            if (now - endedNanos > UNWATCHED_NANOS) {
+                rates.forget();
+            }
+            askedNanos = now;
+            Thread thread = new Thread(this::ask, "paxos-live-ranges");
+            thread.setDaemon(true);
+            thread.start();
+            asker = thread;
+        }
+        return Map.of(
+                "ranges",
+                ranges,
+                "ageMillis",
+                ranges.isEmpty() ? 0 : TimeUnit.NANOSECONDS.toMillis(now - rangesNanos),
+                "waitingMillis",
+                asker == null ? 0 : TimeUnit.NANOSECONDS.toMillis(now - askedNanos),
+                "problem",
+                problem);
+    }
+
+    private void ask() {
+        try {
+            answered(status.get());
+        } catch (RuntimeException e) {
+            LOG.debug("the ranges cannot be listed", e);
+            failed(e);
+        }
+    }
+
+    /** The counts are taken to be of the moment of the question: it is only the silent ranges that take long. */
+    private synchronized void answered(List<RangeStatus> answer) {
+        Map<Integer, Double> perSecond = rates.next(answer, askedNanos);
+        ranges = answer.stream()
+                .map(range -> fields(range, perSecond.get(range.range())))
+                .toList();
+        rangesNanos = askedNanos;
+        problem = "";
+        ended();
+    }
+
+    private synchronized void failed(RuntimeException failure) {
+        problem = Objects.requireNonNullElse(failure.getMessage(), failure.toString());
+        ended();
+    }
+
+    private void ended() {
+        endedNanos = nanos.getAsLong();
+        asker = null;
+    }
+
+    private static Map<String, @Nullable Object> fields(RangeStatus range, @Nullable Double callsPerSecond) {
+        Map<String, @Nullable Object> fields = new LinkedHashMap<>();
+        fields.put("range", range.range());
+        fields.put("start", range.start());
+        fields.put("pinned", range.pinned());
+        fields.put("answers", range.answers());
+        fields.put("hosts", range.hosts());
+        fields.put("leader", range.leader());
+        fields.put("bytes", range.bytes());
+        fields.put("rate", callsPerSecond == null ? null : Math.round(callsPerSecond * 10) / 10.0);
+        fields.put("held", range.held());
+        fields.put("decided", range.decided());
+        fields.put("transferring", range.transferring());
+        return fields;
+    }
+
+    /** Gives up the question that is open, and asks no other. */
+    @Override
+    public synchronized void close() {
+        closed = true;
+        if (asker != null) {
+            asker.interrupt();
+        }
+    }
+}

@@ -1,0 +1,127 @@
+package dev.multipaxos.live;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import dev.multipaxos.Codec;
+import dev.multipaxos.Membership;
+import dev.multipaxos.PaxosHost;
+import dev.multipaxos.ranges.RangeServer;
+import dev.multipaxos.ranges.RangeStatus;
+import dev.multipaxos.ranges.Ranges;
+import dev.multipaxos.testkit.MemoryStorage;
+import dev.multipaxos.transport.netty.NettyTransport;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+@Timeout(300)
+class RangesPageTest {
+    private static final String MARKUP = "t/\"'></td></script><img src=x onerror=\"document.title='run'\">&amp;";
+
+    private static String said(RangesPage page) {
+        try (InputStream in = page.address().resolve("ranges").toURL().openStream()) {
+            return new String(in.readAllBytes(), StandardCharsets.UTF_8);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    /** {@return ranges on five hosts: the second begins at markup, the third splits, the 700th is silent} */
+    static List<RangeStatus> ranges(int count) {
+        return IntStream.range(0, count)
+                .mapToObj(i -> {
+                    String start = i == 0 ? "" : i == 1 ? MARKUP : "t/" + i + "x".repeat(i == 3 ? 4_000 : 0);
+                    List<Integer> hosts = List.of(1 + i % 3, 2 + i % 3, 3 + i % 3);
+                    return i == 699
+                            ? new RangeStatus(i + 1, start, false, false, List.of(), 0, 0, 0, 0, 0, false)
+                            : new RangeStatus(i + 1, start, false, true, hosts, 1 + i % 3, 1 << 20, 0, 0, 0, i == 2);
+                })
+                .toList();
+    }
+
+    private static Browser.Tab open(Browser browser, RangesPage page, int width, String heading) {
+        Browser.Tab tab = browser.open(page.address(), width, false);
+        Trio.await(() -> tab.value("document.querySelector('h1')?.textContent").equals(heading));
+        assertThat(Integer.parseInt(tab.value("document.documentElement.scrollWidth")))
+                .isLessThanOrEqualTo(width);
+        return tab;
+    }
+
+    @Test
+    void a_page_tells_the_ranges_of_a_server_and_that_its_client_was_closed() throws IOException {
+        String address;
+        try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            address = "127.0.0.1:" + free.getLocalPort();
+        }
+        PaxosHost.Builder host = PaxosHost.builder()
+                .member(1, Membership.of("1=" + address))
+                .storage(new MemoryStorage())
+                .transport(NettyTransport.tcp());
+        try (RangeServer server = RangeServer.on(host).start()) {
+            Ranges client = Ranges.builder()
+                    .servers(server.host().address())
+                    .deadline(Duration.ofMinutes(1))
+                    .start();
+            try (RangesPage page = RangesPage.of(client, "0")) {
+                try (client) {
+                    client.split(client.table("t", Codec.utf8(), Codec.utf8()), "<b>");
+                    Trio.await(() -> said(page).contains("\"start\":\"t/\\u003cb>\",\"pinned\":true,\"answers\":true"));
+                    assertThat(said(page)).contains("\"hosts\":[1],\"leader\":1");
+                }
+                Trio.await(() -> said(page).contains("closed"));
+            }
+        }
+    }
+
+    @Test
+    void an_address_that_cannot_be_read_or_is_taken_is_refused() {
+        assertThatThrownBy(() -> new RangesPage(List::of, "here")).hasMessageContaining("must look like 8081");
+        try (RangesPage page = new RangesPage(List::of, "0")) {
+            String taken = page.address().getAuthority();
+            assertThatThrownBy(() -> new RangesPage(List::of, taken)).hasMessageContaining("cannot listen on " + taken);
+        }
+    }
+
+    @Test
+    void a_browser_shows_one_range_and_a_thousand_and_keys_stay_text() throws IOException {
+        Optional<Path> program = Browser.program();
+        assumeTrue(program.isPresent(), "no Chromium is on the PATH, nor named by -Dchromium=FILE");
+        try (RangesPage one = new RangesPage(() -> ranges(1), "0");
+                RangesPage few = new RangesPage(() -> ranges(4), "0");
+                RangesPage many = new RangesPage(() -> ranges(1_000), "0");
+                Browser browser = new Browser(program.get())) {
+            assertThat(open(browser, one, 390, "1 range on 3 hosts").value("at('map').textContent"))
+                    .contains("Host 1 leads 1 of its 1", "Host 2 leads 0 of its 1");
+
+            Browser.Tab keys = open(browser, few, 1280, "4 ranges on 5 hosts");
+            assertThat(keys.value("at('list').rows[1].cells[1].textContent")).isEqualTo(MARKUP);
+            assertThat(keys.value("document.querySelectorAll('.key')[1].textContent"))
+                    .isEqualTo(MARKUP);
+            assertThat(keys.value("document.images.length + ' ' + document.title"))
+                    .isEqualTo("0 Multipaxos ranges");
+
+            for (int width : new int[] {1280, 390}) {
+                Browser.Tab tab = open(browser, many, width, "1,000 ranges on 5 hosts");
+                assertThat(tab.value("at('trouble').textContent")).contains("1 range does not answer");
+                assertThat(tab.value("document.querySelectorAll('#map .transferring').length"))
+                        .isEqualTo("1");
+                assertThat(tab.value("(document.querySelector('#map .silent').click(), at('list').textContent)"))
+                        .contains("700t/699does not answer");
+                assertThat(tab.value("(at('filter').value = 't/998', turnTo(0), at('shown').textContent)"))
+                        .isEqualTo("1 to 1 of 1");
+            }
+        }
+    }
+}
