@@ -1,0 +1,114 @@
+package dev.multipaxos.examples.ledger;
+
+import dev.multipaxos.Codec;
+import dev.multipaxos.ranges.RangeStatus;
+import dev.multipaxos.ranges.Ranges;
+import dev.multipaxos.ranges.Table;
+import dev.multipaxos.ranges.View;
+import java.util.List;
+import java.util.Locale;
+import java.util.LongSummaryStatistics;
+import java.util.Map;
+import java.util.stream.Collectors;
+
+/** What the ledger keeps in the ranges: accounts, and for each teller how many transfers it has made. Thread-safe. */
+final class Books {
+    static final int ACCOUNTS = 1_000;
+    static final long BALANCE = 1_000;
+
+    /** The account that has a part in half of all that is done. */
+    static final int HOT = 500;
+
+    /** All accounts at one moment. */
+    record Total(long accounts, long money, long lowest) {
+
+        boolean addsUp() {
+            return accounts == ACCOUNTS && money == ACCOUNTS * BALANCE && lowest >= 0;
+        }
+
+        @Override
+        public String toString() {
+            return addsUp()
+                    ? String.format(Locale.ROOT, "%,d", money)
+                    : String.format(Locale.ROOT, "%,d in %,d accounts, the lowest at %,d", money, accounts, lowest);
+        }
+    }
+
+    /** The accounts and the tellers' counters at one moment. */
+    record Closing(Total total, Map<String, Long> counters) {}
+
+    private final Ranges ranges;
+    private final Table<String, Long> accounts;
+    private final Table<String, Long> counters;
+
+    Books(Ranges ranges) {
+        this.ranges = ranges;
+        this.accounts = ranges.table("accounts", Codec.utf8(), Codec.int64());
+        this.counters = ranges.table("counters", Codec.utf8(), Codec.int64());
+    }
+
+    static String key(int account) {
+        return String.format(Locale.ROOT, "%03d", account);
+    }
+
+    /** Opens the accounts. It is harmless to repeat. */
+    void open() {
+        ranges.transact(tx -> {
+            if (tx.get(accounts, key(0)).isEmpty()) {
+                for (int account = 0; account < ACCOUNTS; account++) {
+                    tx.put(accounts, key(account), BALANCE);
+                }
+            }
+            return true;
+        });
+        ranges.split(counters, ""); // so that even the first transfer spans two ranges
+    }
+
+    /** Moves an amount, or as much of it as there is, and counts that for the teller in the same transaction. */
+    void transfer(String teller, int from, int to, long amount) {
+        ranges.transact(tx -> {
+            long balance = tx.get(accounts, key(from)).orElseThrow();
+            long moved = Math.min(amount, balance);
+            tx.put(accounts, key(from), balance - moved);
+            tx.put(accounts, key(to), tx.get(accounts, key(to)).orElseThrow() + moved);
+            tx.put(counters, teller, tx.get(counters, teller).orElse(0L) + 1);
+            return moved;
+        });
+    }
+
+    long balance(int account) {
+        return accounts.get(key(account)).orElseThrow();
+    }
+
+    /** {@return the total by a view, which hinders no transfer} */
+    Total total() {
+        return ranges.view(this::total);
+    }
+
+    /** {@return everything, by a transaction} */
+    Closing closing() {
+        return ranges.transact(tx -> new Closing(
+                total(tx), tx.scan(counters).collect(Collectors.toMap(Table.Entry::key, Table.Entry::value))));
+    }
+
+    private Total total(View view) {
+        LongSummaryStatistics all =
+                view.scan(accounts).mapToLong(Table.Entry::value).summaryStatistics();
+        return new Total(all.getCount(), all.getSum(), all.getMin());
+    }
+
+    /** {@return the one of all ranges that has the hot account} */
+    static RangeStatus hotRange(List<RangeStatus> all) {
+        return all.stream()
+                .filter(range -> range.start().compareTo("accounts/" + key(HOT)) <= 0)
+                .reduce((lower, upper) -> upper)
+                .orElseThrow();
+    }
+
+    /** {@return how many borders among the accounts nobody has asked for} */
+    static long splits(List<RangeStatus> all) {
+        return all.stream()
+                .filter(range -> !range.pinned() && range.start().startsWith("accounts/"))
+                .count();
+    }
+}

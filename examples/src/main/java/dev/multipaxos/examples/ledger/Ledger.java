@@ -1,0 +1,163 @@
+package dev.multipaxos.examples.ledger;
+
+import dev.multipaxos.examples.kv.CommandFailed;
+import dev.multipaxos.examples.kv.demo.DataDirectory;
+import dev.multipaxos.live.RangesPage;
+import dev.multipaxos.ranges.Ranges;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Spec;
+
+/** Five hosts, clients that move money, ranges that split, and processes that are killed: the books stay right. */
+@Command(
+        name = "ledger",
+        description = "Moves money between 1,000 accounts in the ranges of five hosts. One account is hot, so that its"
+                + " range splits. Kills hosts and clients, starts them again, and checks the books.",
+        exitCodeListHeading = "Exit codes:%n",
+        exitCodeList = {"0:All is right.", "1:Something is wrong; the data and logs are kept.", "2:Wrong arguments."},
+        sortOptions = false)
+@SuppressWarnings("NullAway.Init") // picocli fills the fields
+public final class Ledger implements Callable<Integer> {
+
+    @Option(
+            names = "--seconds",
+            paramLabel = "N",
+            defaultValue = "30",
+            description = "How long the clients work at least (default: ${DEFAULT-VALUE}). They go on until a range has"
+                    + " split, and until what was killed is back.")
+    private int seconds;
+
+    @Option(names = "--dir", paramLabel = "DIR", description = "Where the hosts keep their data (default: target).")
+    private @Nullable Path dir;
+
+    @Option(
+            names = {"-h", "--help"},
+            usageHelp = true,
+            description = "Show this help and exit.")
+    @SuppressWarnings("UnusedVariable") // picocli reads it
+    private boolean help;
+
+    @Spec
+    private CommandSpec spec;
+
+    private Ledger() {}
+
+    @Override
+    public Integer call() throws InterruptedException {
+        if (seconds < 1) {
+            throw new ParameterException(spec.commandLine(), "--seconds " + seconds + " must be at least 1");
+        }
+        PrintWriter out = spec.commandLine().getOut();
+        Path directory = makeDirectory();
+        Processes processes = new Processes(directory);
+        Thread cleaner = new Thread(() -> clean(processes, directory), "ledger-cleaner");
+        Runtime.getRuntime().addShutdownHook(cleaner); // for Ctrl-C
+        List<String> wrong;
+        try (processes) {
+            wrong = run(processes, directory, out);
+        } catch (Wrong e) {
+            wrong = List.of(String.valueOf(e.getMessage()));
+        } finally {
+            dismiss(cleaner);
+        }
+        if (wrong.isEmpty()) {
+            clean(processes, directory);
+            out.println("OK");
+            return 0;
+        }
+        wrong.forEach(what -> out.println("WRONG: " + what));
+        out.println("FAILED: the data and logs are in " + directory);
+        return 1;
+    }
+
+    private Path makeDirectory() {
+        try {
+            return DataDirectory.make(dir, "ledger-");
+        } catch (CommandFailed e) {
+            throw new ParameterException(spec.commandLine(), e.getMessage(), e);
+        }
+    }
+
+    private List<String> run(Processes processes, Path directory, PrintWriter out) throws InterruptedException {
+        for (int id = 1; id <= Processes.HOSTS; id++) {
+            processes.startHost(id);
+        }
+        out.printf("Five hosts on %s; their data is in %s%n", String.join(", ", processes.addresses()), directory);
+        try (Ranges client = Ranges.connect(processes.addresses().toArray(String[]::new));
+                RangesPage page = RangesPage.of(client, "0")) {
+            out.println("Watch the ranges at " + page.address());
+            Books books = new Books(client);
+            Onlooker onlooker = new Onlooker(client, books, processes, out);
+            Patience patience = new Patience(() -> {
+                processes.check();
+                onlooker.check();
+            });
+            try (onlooker) {
+                patience.await("the accounts to be opened", () -> {
+                    books.open();
+                    return true;
+                });
+                out.println("Each second: the total by a view, and the host that leads each range, in the order of the"
+                        + " keys; [ ] has the hot account, * is splitting");
+                onlooker.start();
+                new Story(processes, onlooker, patience, out).tell(seconds);
+            }
+            onlooker.check();
+            out.println("all " + onlooker.views() + " views have added up");
+            return new Audit(client, patience, out).run(books, processes.tally());
+        }
+    }
+
+    /** After Ctrl-C this never returns: the cleaner has killed the processes, and that is no failure to tell of. */
+    private static void dismiss(Thread cleaner) throws InterruptedException {
+        try {
+            Runtime.getRuntime().removeShutdownHook(cleaner);
+        } catch (IllegalStateException exiting) {
+            Thread.currentThread().join();
+        }
+    }
+
+    private void clean(Processes processes, Path directory) {
+        processes.close();
+        try {
+            if (Files.exists(directory)) {
+                DataDirectory.delete(directory);
+            }
+        } catch (IOException e) {
+            spec.commandLine().getErr().println("ledger: " + directory + " cannot be deleted: " + e);
+        }
+    }
+
+    /**
+     * Makes the command line.
+     *
+     * @param out where results go
+     * @param err where complaints go
+     * @return the command line
+     */
+    static CommandLine commandLine(PrintWriter out, PrintWriter err) {
+        return new CommandLine(new Ledger()).setOut(out).setErr(err);
+    }
+
+    /**
+     * Runs the command line and exits.
+     *
+     * @param args its words
+     */
+    public static void main(String[] args) {
+        PrintWriter out = new PrintWriter(System.out, true, StandardCharsets.UTF_8);
+        PrintWriter err = new PrintWriter(System.err, true, StandardCharsets.UTF_8);
+        System.exit(commandLine(out, err).execute(args));
+    }
+}

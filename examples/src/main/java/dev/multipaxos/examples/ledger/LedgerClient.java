@@ -1,0 +1,108 @@
+package dev.multipaxos.examples.ledger;
+
+import dev.multipaxos.PaxosException;
+import dev.multipaxos.examples.ledger.Tally.Step;
+import dev.multipaxos.ranges.Ranges;
+import dev.multipaxos.ranges.RangesException;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Random;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+
+/**
+ * One client process of the ledger. Its tellers, a thread each, print when a transfer begins and how it ends, for the
+ * {@link Tally}. At the end of its input they finish what they have begun.
+ */
+public final class LedgerClient {
+    private static final int TELLERS = 2;
+    private static final int AMOUNT_MAX = 100;
+
+    // The pauses bound the load, and with it the number of ranges, however fast the machine is.
+    private static final long TRANSFER_PAUSE_MILLIS = 150;
+    private static final long LOOK_PAUSE_MILLIS = 80;
+
+    private final Books books;
+    private final Random random = new Random();
+    private volatile boolean isEnding;
+
+    private LedgerClient(Books books) {
+        this.books = books;
+    }
+
+    /**
+     * Runs a client.
+     *
+     * @param arguments a name that no other has had, and the hosts, {@code host:port} each
+     * @throws IOException if its input cannot be read
+     * @throws InterruptedException never
+     */
+    public static void main(String[] arguments) throws IOException, InterruptedException {
+        Thread.setDefaultUncaughtExceptionHandler((thread, failure) -> {
+            failure.printStackTrace();
+            System.exit(1); // which the ledger notices
+        });
+        try (Ranges ranges = Ranges.connect(Arrays.copyOfRange(arguments, 1, arguments.length))) {
+            new LedgerClient(new Books(ranges)).work(arguments[0]);
+        }
+    }
+
+    private void work(String name) throws IOException, InterruptedException {
+        List<Thread> threads = new ArrayList<>(List.of(repeat(this::look, LOOK_PAUSE_MILLIS)));
+        for (int i = 1; i <= TELLERS; i++) {
+            String teller = name + "." + i;
+            threads.add(repeat(() -> transfer(teller), TRANSFER_PAUSE_MILLIS));
+        }
+        System.in.transferTo(OutputStream.nullOutputStream());
+        isEnding = true;
+        for (Thread thread : threads) {
+            thread.join();
+        }
+    }
+
+    private Thread repeat(Runnable step, long pauseMillis) {
+        Thread thread = new Thread(() -> {
+            while (!isEnding) {
+                step.run();
+                LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(pauseMillis));
+            }
+        });
+        thread.start();
+        return thread;
+    }
+
+    private void transfer(String teller) {
+        int one = random.nextBoolean() ? Books.HOT : random.nextInt(Books.ACCOUNTS);
+        int other = (one + random.nextInt(1, Books.ACCOUNTS)) % Books.ACCOUNTS;
+        boolean pays = random.nextBoolean();
+        say(Step.BEGUN, teller);
+        try {
+            books.transfer(teller, pays ? one : other, pays ? other : one, random.nextInt(1, AMOUNT_MAX + 1));
+            say(Step.ACKNOWLEDGED, teller);
+        } catch (PaxosException e) {
+            System.err.println(teller + ": " + e);
+            say(e.mayHaveBeenApplied() ? Step.UNKNOWN : Step.FAILED, teller);
+        } catch (RangesException e) {
+            System.err.println(teller + ": " + e);
+            say(Step.FAILED, teller);
+        }
+    }
+
+    /** Reads need no disk: they keep the hot account's range busy enough to split even where transfers are slow. */
+    private void look() {
+        try {
+            books.balance(Books.HOT);
+            books.balance(random.nextInt(Books.ACCOUNTS));
+        } catch (PaxosException | RangesException e) {
+            System.err.println("a balance cannot be read: " + e);
+        }
+    }
+
+    private static void say(Step step, String teller) {
+        System.out.print(step + " " + teller + "\n"); // in one write, so that a kill leaves no half of a line
+        System.out.flush();
+    }
+}

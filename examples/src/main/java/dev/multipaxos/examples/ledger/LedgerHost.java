@@ -1,0 +1,46 @@
+package dev.multipaxos.examples.ledger;
+
+import dev.multipaxos.Membership;
+import dev.multipaxos.PaxosHost;
+import dev.multipaxos.ranges.RangeServer;
+import dev.multipaxos.storage.FileStorage;
+import dev.multipaxos.transport.netty.NettyTransport;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Arrays;
+
+/** One host of the ledger. It ends with its input, and so with the process that has started it. */
+public final class LedgerHost {
+
+    /** What it prints each time that it has started. */
+    static final String SERVES = "the host serves";
+
+    // Far below what a range can do, so that there is something to see within seconds.
+    private static final int SPLIT_CALLS_PER_SECOND = 25;
+    private static final Duration SPLIT_AFTER = Duration.ofSeconds(1);
+
+    private LedgerHost() {}
+
+    /**
+     * Runs a host.
+     *
+     * @param arguments its id, an empty or used directory, and all hosts, {@code 1=host:port} each
+     * @throws IOException if its input cannot be read
+     */
+    public static void main(String[] arguments) throws IOException {
+        PaxosHost.Builder host = PaxosHost.builder()
+                .member(
+                        Integer.parseInt(arguments[0]),
+                        Membership.of(Arrays.copyOfRange(arguments, 2, arguments.length)))
+                .storage(FileStorage.at(Path.of(arguments[1])).withSegmentBytes(4 << 20))
+                .transport(NettyTransport.tcp());
+        try (RangeServer server = RangeServer.on(host)
+                .splitLoad(SPLIT_CALLS_PER_SECOND, SPLIT_AFTER)
+                .start()) {
+            System.out.println(SERVES + " on " + server.host().address());
+            System.in.transferTo(OutputStream.nullOutputStream());
+        }
+    }
+}

@@ -1,0 +1,75 @@
+package dev.multipaxos.examples.ledger;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The ledger's checks can fail, and its arguments are checked. */
+class LedgerTest {
+
+    private static Tally tally(String... lines) {
+        Tally tally = new Tally();
+        Stream.of(lines).forEach(tally::add);
+        return tally;
+    }
+
+    private static String said(int code, String... arguments) {
+        StringWriter said = new StringWriter();
+        PrintWriter out = new PrintWriter(said, true);
+        assertThat(Ledger.commandLine(out, out).execute(arguments)).isEqualTo(code);
+        return said.toString();
+    }
+
+    @Test
+    void a_transfer_that_is_lost_doubled_or_there_though_it_failed_is_found() {
+        Tally tally = tally("BEGUN a", "ACKNOWLEDGED a", "a: a line of the log", "BEGUN b", "FAILED b");
+        assertThat(tally.differences(Map.of("a", 1L))).isEmpty();
+        assertThat(tally.differences(Map.of())).singleElement().asString().contains("teller a has 0");
+        assertThat(tally.differences(Map.of("a", 2L, "b", 1L, "nobody", 1L))).hasSize(3);
+    }
+
+    @Test
+    void a_transfer_that_was_open_or_has_an_unknown_outcome_may_be_there_or_not() {
+        Tally tally = tally("BEGUN a", "UNKNOWN a", "BEGUN a");
+        assertThat(tally.open()).isEqualTo(1);
+        assertThat(tally.differences(Map.of())).isEmpty();
+        assertThat(tally.differences(Map.of("a", 2L))).isEmpty();
+        assertThat(tally.differences(Map.of("a", 3L))).hasSize(1);
+    }
+
+    @Test
+    void a_total_adds_up_only_with_all_accounts_all_money_and_no_debt() {
+        assertThat(new Books.Total(1_000, 1_000_000, 0).addsUp()).isTrue();
+        assertThat(new Books.Total(999, 1_000_000, 0).addsUp()).isFalse();
+        assertThat(new Books.Total(1_000, 1_000_001, 0).addsUp()).isFalse();
+        assertThat(new Books.Total(1_000, 1_000_000, -1).addsUp()).isFalse();
+    }
+
+    @Test
+    void half_a_line_is_read_when_it_is_whole(@TempDir Path directory) throws IOException {
+        Path file = Files.writeString(directory.resolve("log"), "one\ntw");
+        Tail tail = new Tail(file);
+        assertThat(tail.newLines()).containsExactly("one");
+        Files.writeString(file, "o\n", StandardOpenOption.APPEND);
+        assertThat(tail.newLines()).containsExactly("two");
+        assertThat(tail.newLines()).isEmpty();
+    }
+
+    @Test
+    void wrong_arguments_are_named(@TempDir Path directory) throws IOException {
+        Path file = Files.createFile(directory.resolve("file"));
+        assertThat(said(0, "--help")).contains("--seconds", "Exit codes");
+        assertThat(said(2, "--seconds", "0")).startsWith("--seconds 0 must be at least 1");
+        assertThat(said(2, "--seconds", "soon")).contains("'soon' is not an int");
+        assertThat(said(2, "--dir", file.toString())).startsWith("no directory can be made in " + file);
+    }
+}
