@@ -38,15 +38,16 @@ class RangesPageTest {
         }
     }
 
-    /** {@return ranges on five hosts: the second begins at markup, the third splits, the 700th is silent} */
+    /** {@return ranges on five hosts: the second begins at markup, the third splits, the 700th is silent, the 900th unled} */
     static List<RangeStatus> ranges(int count) {
         return IntStream.range(0, count)
                 .mapToObj(i -> {
                     String start = i == 0 ? "" : i == 1 ? MARKUP : "t/" + i + "x".repeat(i == 3 ? 4_000 : 0);
                     List<Integer> hosts = List.of(1 + i % 3, 2 + i % 3, 3 + i % 3);
+                    int leader = i == 899 ? 0 : 1 + i % 3;
                     return i == 699
                             ? new RangeStatus(i + 1, start, false, false, List.of(), 0, 0, 0, 0, 0, false)
-                            : new RangeStatus(i + 1, start, false, true, hosts, 1 + i % 3, 1 << 20, 0, 0, 0, i == 2);
+                            : new RangeStatus(i + 1, start, false, true, hosts, leader, 1 << 20, 0, 0, 0, i == 2);
                 })
                 .toList();
     }
@@ -114,7 +115,10 @@ class RangesPageTest {
 
             for (int width : new int[] {1280, 390}) {
                 Browser.Tab tab = open(browser, many, width, "1,000 ranges on 5 hosts");
-                assertThat(tab.value("at('trouble').textContent")).contains("1 range does not answer");
+                assertThat(tab.value("at('trouble').textContent"))
+                        .contains("1 range does not answer", "1 range has no leader");
+                assertThat(tab.value("document.querySelectorAll('#map .silent').length"))
+                        .isEqualTo("2");
                 assertThat(tab.value("document.querySelectorAll('#map .transferring').length"))
                         .isEqualTo("1");
                 assertThat(tab.value("(document.querySelector('#map .silent').click(), at('list').textContent)"))
