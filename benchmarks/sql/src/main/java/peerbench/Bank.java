@@ -17,6 +17,11 @@ interface Bank extends AutoCloseable {
      */
     Outcome transfer(int client, int from, int to, long amount) throws Exception;
 
+    /** Whether clients are to move money between these two accounts. Each account must have a partner. */
+    default boolean pairs(int from, int to) {
+        return true;
+    }
+
     /** What the accounts hold, node by node, once each node has executed all that was acknowledged. */
     List<long[]> balances() throws Exception;
 

@@ -16,7 +16,7 @@ record BankPlan(
     private static final int MOST_CLIENTS = 90; // PostgreSQL takes 97 connections, MariaDB 151
 
     /** Says in an {@link IllegalArgumentException} which word cannot be meant, before anything is started. */
-    static BankPlan parse(String... words) {
+    static BankPlan parse(Comparison comparison, String... words) {
         Map<String, String> settings = new HashMap<>(DEFAULTS);
         List<Variant> banks = new ArrayList<>();
         for (String word : words) {
@@ -28,12 +28,12 @@ record BankPlan(
                 }
             } else {
                 Variant bank = Variant.parse(word);
-                Banks.of(bank, Path.of(""));
+                comparison.bank(bank, Path.of(""));
                 banks.add(bank);
             }
         }
         if (banks.isEmpty()) {
-            throw new IllegalArgumentException("which system? " + Banks.NAMES);
+            throw new IllegalArgumentException("which system? " + comparison.names());
         }
         List<Integer> clients = new ArrayList<>();
         for (String number : settings.get("clients").split(",")) {

@@ -25,16 +25,9 @@ final class PaxosSqlServers implements Bank {
     public void open(int accounts, long balance, int clients) throws Exception {
         String[] founders = PaxosSqlBank.founders();
         for (int id = 1; id <= founders.length; id++) {
-            List<String> command = new ArrayList<>(List.of(
-                    System.getProperty("java.home") + "/bin/java",
-                    "-Xmx1g",
-                    "-cp",
-                    System.getProperty("java.class.path"),
-                    PaxosSqlMember.class.getName(),
-                    folder.toString(),
-                    Integer.toString(id)));
-            command.addAll(List.of(founders));
-            members.add(new Proc(command, Server.log(folder), true));
+            List<String> words = new ArrayList<>(List.of(folder.toString(), Integer.toString(id)));
+            words.addAll(List.of(founders));
+            members.add(Server.java(folder, List.of("-Xmx1g"), PaxosSqlMember.class, words));
         }
         members.get(0).ask("open " + accounts + " " + balance, 60);
         client = SqlClient.connect(Arrays.stream(founders)

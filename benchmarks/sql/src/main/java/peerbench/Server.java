@@ -65,6 +65,15 @@ final class Server {
                 .start();
     }
 
+    /** Starts a class of ours in a JVM of its own, which takes lines on its input and is to end with that. */
+    static Proc java(Path folder, List<String> flags, Class<?> main, List<String> words) throws IOException {
+        List<String> command = new ArrayList<>(List.of(System.getProperty("java.home") + "/bin/java"));
+        command.addAll(flags);
+        command.addAll(List.of("-cp", System.getProperty("java.class.path"), main.getName()));
+        command.addAll(words);
+        return new Proc(command, log(folder), true);
+    }
+
     /** Where the PATH has a program. */
     static Path program(String name) throws IOException {
         for (String folder : System.getenv("PATH").split(File.pathSeparator)) {

@@ -101,7 +101,10 @@ final class Transfers {
         ThreadLocalRandom random = ThreadLocalRandom.current();
         do {
             int from = random.nextInt(due.length());
-            int to = (from + 1 + random.nextInt(due.length() - 1)) % due.length();
+            int to;
+            do {
+                to = random.nextInt(due.length());
+            } while (to == from || !bank.pairs(from, to));
             long amount = 1 + random.nextLong(LARGEST_AMOUNT);
             long begin = System.nanoTime();
             Outcome outcome = bank.transfer(client, from, to, amount);

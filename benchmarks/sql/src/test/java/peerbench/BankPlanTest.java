@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 class BankPlanTest {
     @Test
     void what_is_not_said_has_a_default() {
-        BankPlan plan = BankPlan.parse("sqlite:force=false", "--clients=2, 16", "--measure=0.5");
+        BankPlan plan = BankPlan.parse(new Banks(), "sqlite:force=false", "--clients=2, 16", "--measure=0.5");
 
         assertEquals(List.of(2, 16), plan.clients());
         assertEquals(0.5, plan.seconds());
@@ -29,11 +29,12 @@ class BankPlanTest {
                 "--clients=0",
                 "--rounds=2.5",
                 "--warmup=10s")) {
-            String complaint = assertThrows(IllegalArgumentException.class, () -> BankPlan.parse("sqlite", wrong))
+            String complaint = assertThrows(
+                            IllegalArgumentException.class, () -> BankPlan.parse(new Banks(), "sqlite", wrong))
                     .getMessage();
             String word = wrong.substring(wrong.indexOf(':') + 1).split("=")[0];
             assertTrue(complaint.contains(word), wrong + ": " + complaint);
         }
-        assertThrows(IllegalArgumentException.class, BankPlan::parse);
+        assertThrows(IllegalArgumentException.class, () -> BankPlan.parse(new Banks()));
     }
 }

@@ -1,0 +1,68 @@
+package peerbench;
+
+import static peerbench.Results.put;
+
+import java.io.IOException;
+import java.util.LinkedHashMap;
+import java.util.Map;
+
+/** One bank in one round, while it is open: the steps that are measured on it, and their rows. */
+final class Visit {
+    static final int ACCOUNTS = 1_000;
+    static final long BALANCE = 100_000;
+
+    final Bank bank;
+    final BankPlan plan;
+    final Transfers transfers;
+    private final Variant variant;
+    private final int round;
+    private final Results results;
+
+    Visit(Variant variant, Bank bank, BankPlan plan, int round, Results results) {
+        this.variant = variant;
+        this.bank = bank;
+        this.plan = plan;
+        this.round = round;
+        this.results = results;
+        this.transfers = new Transfers(bank, ACCOUNTS, BALANCE);
+    }
+
+    /** Runs transfers, checks the balances, and returns the row. The suffix follows the system's name in it. */
+    Map<String, String> step(String suffix, int clients, double warmUpSeconds, double seconds) throws Exception {
+        Transfers.Answers answers = transfers.run(clients, warmUpSeconds, seconds);
+        transfers.check();
+        return row(suffix, clients, answers);
+    }
+
+    Map<String, String> row(String suffix, int clients, Transfers.Answers answers) throws Exception {
+        Usage usage = answers.usage;
+        double paid = answers.paid.getTotalCount();
+        Map<String, String> row = row(suffix, clients);
+        put(row, "transfersps", paid / usage.seconds());
+        put(row, "p50us", answers.paid.getValueAtPercentile(50) / 1e3);
+        put(row, "p99us", answers.paid.getValueAtPercentile(99) / 1e3);
+        if (bank.countsConflicts()) {
+            put(row, "conflicts", answers.conflicts);
+            put(row, "conflictsper1000", 1000 * answers.conflicts / paid);
+        }
+        put(row, "declined", answers.declined);
+        put(row, "cpuus", usage.ownCpuSeconds() * 1e6 / paid);
+        put(row, "flushps", usage.flushes() / usage.seconds());
+        put(row, "othercpu", (usage.machineCpuSeconds() - usage.ownCpuSeconds()) / usage.seconds());
+        return row;
+    }
+
+    /** A row that only says what is measured. */
+    Map<String, String> row(String suffix, int clients) throws Exception {
+        Map<String, String> row = new LinkedHashMap<>();
+        row.put("variant", variant.text() + suffix);
+        row.put("version", bank.version().replace(' ', '_'));
+        row.put("clients", Integer.toString(clients));
+        row.put("round", Integer.toString(round));
+        return row;
+    }
+
+    void record(Map<String, String> row) throws IOException {
+        results.record(row, plan.results());
+    }
+}
