@@ -1,0 +1,142 @@
+package peerbench;
+
+import static peerbench.Results.put;
+
+import java.io.PrintStream;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ThreadLocalRandom;
+import org.apache.ignite.transactions.TransactionConcurrency;
+
+/** The transactional maps that can be measured, and the steps of each. */
+public final class Maps implements Comparison {
+    /** The same for every node that is a JVM. */
+    static final String[] HEAP = {"-Xms512m", "-Xmx2g"};
+
+    /** The warm-up of a system that is no JVM: only its driver has to be compiled. */
+    private static final double DRIVER_SECONDS = 15;
+
+    /** The warm-up of a step on a cluster that is warm. */
+    private static final double SETTLE_SECONDS = 2;
+
+    private Maps() {}
+
+    public static void main(String[] words) throws Exception {
+        BankRunner.run(new Maps(), words);
+    }
+
+    @Override
+    public String names() {
+        return "paxos-ranges, paxos-ranges:ranges=2, etcd, ignite, galera";
+    }
+
+    @Override
+    public Bank bank(String system, Map<String, String> options, Path folder) {
+        return switch (system) {
+            case "paxos-ranges" -> new RangesBank(folder, ranges(options.remove("ranges")));
+            case "etcd" -> new EtcdBank(folder);
+            case "ignite" -> new IgniteBank(folder);
+            case "galera" -> new GaleraBank(folder, Comparison.flag(options, "spread"));
+            default -> null;
+        };
+    }
+
+    private static int ranges(String option) {
+        if (option != null && !option.matches("[12]")) {
+            throw new IllegalArgumentException("ranges is 1 or 2, not " + option);
+        }
+        return option == null ? 1 : Integer.parseInt(option);
+    }
+
+    @Override
+    public void measure(Visit visit) throws Exception {
+        double warmUpSeconds = visit.plan.warmUpSeconds();
+        if (visit.bank instanceof RangesBank bank) {
+            warm(visit, warmUpSeconds);
+            steps(visit, "");
+            bank.checkRanges();
+            puts(visit, bank);
+            views(visit, bank);
+            if (bank.ranges == 1) {
+                visit.record(new Split(bank.client()).measure(visit));
+            }
+        } else if (visit.bank instanceof IgniteBank bank) {
+            // Which way is faster depends on the machine and on the number of clients, so both are measured.
+            for (TransactionConcurrency way : TransactionConcurrency.values()) {
+                bank.concurrency = way;
+                warm(visit, warmUpSeconds * 2 / 3);
+            }
+            bank.concurrency = TransactionConcurrency.OPTIMISTIC;
+            steps(visit, "+optimistic");
+            bank.concurrency = TransactionConcurrency.PESSIMISTIC;
+            steps(visit, "+pessimistic");
+        } else {
+            warm(visit, Math.min(warmUpSeconds, DRIVER_SECONDS));
+            steps(visit, "");
+        }
+    }
+
+    private static void warm(Visit visit, double seconds) throws Exception {
+        visit.transfers.run(visit.plan.mostClients(), seconds, 0);
+    }
+
+    static double settleSeconds(Visit visit) {
+        return Math.min(visit.plan.warmUpSeconds(), SETTLE_SECONDS);
+    }
+
+    private static void steps(Visit visit, String suffix) throws Exception {
+        for (int clients : visit.plan.clients()) {
+            visit.record(visit.step(suffix, clients, settleSeconds(visit), visit.plan.seconds()));
+        }
+    }
+
+    /** One client that writes single keys: a plain command each. */
+    private static void puts(Visit visit, RangesBank bank) throws Exception {
+        puts(bank, settleSeconds(visit));
+        visit.record(visit.row("+put", 1, puts(bank, visit.plan.seconds() / 2)));
+    }
+
+    private static Transfers.Answers puts(RangesBank bank, double seconds) {
+        Transfers.Answers answers = new Transfers.Answers();
+        Usage before = Usage.now();
+        long end = System.nanoTime() + (long) (seconds * 1e9);
+        do {
+            long key = ThreadLocalRandom.current().nextLong(Visit.ACCOUNTS);
+            long begin = System.nanoTime();
+            bank.put(key);
+            answers.paid.recordValue(System.nanoTime() - begin);
+        } while (System.nanoTime() - end < 0);
+        answers.usage = Usage.now().since(before);
+        return answers;
+    }
+
+    /** Without, with, with, without: a rate that drifts favours neither. */
+    private static void views(Visit visit, RangesBank bank) throws Exception {
+        int clients = visit.plan.mostClients();
+        double seconds = visit.plan.seconds() / 2;
+        double rampSeconds = settleSeconds(visit) / 4;
+        try (Auditor auditor = new Auditor(bank)) {
+            warm(visit, 2 * settleSeconds(visit));
+        }
+        for (boolean hasViews : List.of(false, true, true, false)) {
+            if (!hasViews) {
+                visit.record(visit.step("+noviews", clients, rampSeconds, seconds));
+                continue;
+            }
+            Auditor auditor = new Auditor(bank);
+            Map<String, String> row;
+            try (auditor) {
+                row = visit.step("+views", clients, rampSeconds, seconds);
+            }
+            put(row, "viewsps", auditor.viewsPerSecond());
+            put(row, "viewp50us", auditor.nanos.getValueAtPercentile(50) / 1e3);
+            visit.record(row);
+        }
+    }
+
+    @Override
+    public void print(List<Map<String, String>> rows, PrintStream out) {
+        MapsTable.print(rows, out);
+    }
+}

@@ -1,0 +1,126 @@
+package peerbench;
+
+import dev.multipaxos.Codec;
+import dev.multipaxos.ranges.Ranges;
+import dev.multipaxos.ranges.RangesException;
+import dev.multipaxos.ranges.Table;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Our own map: three servers in processes of their own, and one {@link Ranges} that all clients share. With two ranges
+ * each has half of the accounts, and every transfer goes from one to the other.
+ */
+final class RangesBank implements Bank {
+    final int ranges;
+    private final Path folder;
+    private final List<Proc> nodes = new ArrayList<>();
+    private Ranges client;
+    private Table<Long, Long> balances;
+    private Table<Long, Long> notes;
+    private long border;
+
+    RangesBank(Path folder, int ranges) {
+        this.folder = folder;
+        this.ranges = ranges;
+    }
+
+    @Override
+    public void open(int accounts, long balance, int clients) throws Exception {
+        List<String> founders = List.of(PaxosSqlBank.founders());
+        for (int id = 1; id <= founders.size(); id++) {
+            List<String> words = new ArrayList<>(List.of(folder.toString(), Integer.toString(id)));
+            words.addAll(founders);
+            nodes.add(Server.java(folder, List.of(Maps.HEAP), RangesNode.class, words));
+        }
+        for (Proc node : nodes) {
+            node.answer(60, "start, see " + Server.log(folder));
+        }
+        client = Ranges.connect(founders.stream()
+                .map(member -> member.substring(member.indexOf('=') + 1))
+                .toArray(String[]::new));
+        balances = client.table("accounts", Codec.int64(), Codec.int64());
+        notes = client.table("notes", Codec.int64(), Codec.int64());
+        client.transact(tx -> {
+            for (long account = 0; account < accounts; account++) {
+                tx.put(balances, account, balance);
+            }
+            return true;
+        });
+        border = accounts / 2;
+        if (ranges == 2) {
+            client.split(balances, border);
+        }
+    }
+
+    @Override
+    public boolean pairs(int from, int to) {
+        return ranges == 1 || (from < border) != (to < border);
+    }
+
+    @Override
+    public Outcome transfer(int number, int from, int to, long amount) {
+        int[] runs = new int[1];
+        while (true) {
+            try {
+                boolean paid = client.transact(tx -> {
+                    runs[0]++;
+                    long payer = tx.get(balances, (long) from).orElseThrow();
+                    long payee = tx.get(balances, (long) to).orElseThrow();
+                    if (payer < amount) {
+                        return false;
+                    }
+                    tx.put(balances, (long) from, payer - amount);
+                    tx.put(balances, (long) to, payee + amount);
+                    return true;
+                });
+                return new Outcome(paid, runs[0] - 1);
+            } catch (RangesException.Conflict e) {
+                // it gives up at its deadline; we do not
+            }
+        }
+    }
+
+    /** Writes a key that is no account. */
+    void put(long key) {
+        notes.put(key, key);
+    }
+
+    long[] view() {
+        return client.view(
+                view -> view.scan(balances).mapToLong(Table.Entry::value).toArray());
+    }
+
+    /** Only one list: a client cannot choose the copy that it reads. */
+    @Override
+    public List<long[]> balances() {
+        return List.of(view());
+    }
+
+    void checkRanges() throws IOException {
+        if (client.status().size() != ranges) {
+            throw new IOException("there should be " + ranges + " ranges: " + client.status());
+        }
+    }
+
+    Ranges client() {
+        return client;
+    }
+
+    @Override
+    public String version() {
+        return "0.1.0-SNAPSHOT";
+    }
+
+    @Override
+    public void close() throws InterruptedException {
+        if (client != null) {
+            client.close();
+        }
+        for (Proc node : nodes) {
+            node.kill();
+        }
+    }
+}

@@ -1,0 +1,33 @@
+package peerbench;
+
+import dev.multipaxos.Membership;
+import dev.multipaxos.PaxosHost;
+import dev.multipaxos.ranges.RangeServer;
+import dev.multipaxos.storage.FileStorage;
+import dev.multipaxos.transport.netty.NettyTransport;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Arrays;
+
+/** A process that is a server of ranges, and ends with its input. Its words: a folder, its id, the founders. */
+final class RangesNode {
+    private RangesNode() {}
+
+    public static void main(String[] words) throws IOException {
+        int id = Integer.parseInt(words[1]);
+        PaxosHost.Builder host = PaxosHost.builder()
+                .storage(FileStorage.at(Path.of(words[0], "host" + id)))
+                .transport(NettyTransport.tcp())
+                .member(id, Membership.of(Arrays.copyOfRange(words, 2, words.length)));
+        // The number of ranges is what is compared, so none may split by itself.
+        try (RangeServer server = RangeServer.on(host)
+                .splitBytes(1L << 30)
+                .splitLoad(1_000_000, Duration.ofHours(1))
+                .start()) {
+            System.out.println("@started=true");
+            System.in.transferTo(OutputStream.nullOutputStream());
+        }
+    }
+}
