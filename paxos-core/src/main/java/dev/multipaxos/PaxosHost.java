@@ -35,6 +35,7 @@ public final class PaxosHost implements AutoCloseable {
     private final HostRuntime runtime;
     private final List<GroupType<?, ?, ?>> types;
     private final Duration callDeadline;
+    private final Limits limits;
     private final String address;
 
     private PaxosHost(HostSettings settings, String address) {
@@ -42,6 +43,7 @@ public final class PaxosHost implements AutoCloseable {
         this.runtime = HostRuntime.start(settings);
         this.types = settings.types();
         this.callDeadline = settings.timing().callDeadline();
+        this.limits = settings.limits();
     }
 
     /** {@return a builder} */
@@ -205,6 +207,11 @@ public final class PaxosHost implements AutoCloseable {
      */
     public String address() {
         return address;
+    }
+
+    /** {@return the bounds that it was started with} */
+    public Limits limits() {
+        return limits;
     }
 
     /** {@return the types that it was started with} */

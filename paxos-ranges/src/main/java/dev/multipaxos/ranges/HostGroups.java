@@ -20,11 +20,15 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** The groups of real hosts, and the time and chance of this process. Thread-safe. */
 final class HostGroups implements Groups, AutoCloseable {
 
     static final Duration DEADLINE = Duration.ofSeconds(10);
+
+    private static final Logger LOG = LoggerFactory.getLogger(HostGroups.class);
 
     private final HostClient hosts;
     private final ScheduledThreadPoolExecutor timer = new ScheduledThreadPoolExecutor(1, work -> {
@@ -41,8 +45,11 @@ final class HostGroups implements Groups, AutoCloseable {
         this.hosts = hosts;
     }
 
-    /** A clock without a bound adds nothing to that of the hosts, and is left out. */
+    /** A clock without a bound adds nothing to that of the hosts. One with a bound is kept in use, and so narrow. */
     Caller caller(IntervalClock clock, Duration deadline) {
+        if (clock.isBounded()) {
+            repeat(clock::now, Duration.ofSeconds(1));
+        }
         return new Caller(this, clock.isBounded() ? () -> reading(clock) : null, deadline);
     }
 
@@ -88,7 +95,16 @@ final class HostGroups implements Groups, AutoCloseable {
 
     /** Runs a task again and again until this is closed. */
     void repeat(Runnable task, Duration pause) {
-        var unused = timer.scheduleWithFixedDelay(task, 0, pause.toNanos(), TimeUnit.NANOSECONDS);
+        Runnable guarded = () -> {
+            try {
+                task.run();
+            } catch (RangesException.WrongClock e) {
+                LOG.debug("whoever needs the time is told: {}", e.getMessage());
+            } catch (RuntimeException e) {
+                LOG.warn("periodic work of ranges has failed, and is done again", e);
+            }
+        };
+        var unused = timer.scheduleWithFixedDelay(guarded, 0, pause.toNanos(), TimeUnit.NANOSECONDS);
     }
 
     @Override

@@ -84,8 +84,8 @@ public interface IntervalClock {
     }
 
     /**
-     * Takes the bound from chrony, by running {@code chronyc -c tracking} now, and then once a second while the clock
-     * is used. In between the bound grows by 200 µs a second; above 2 s the clock cannot tell the time.
+     * Takes the bound from chrony, by running {@code chronyc -c tracking} now, and then once a second while a server or
+     * client has it. In between the bound grows by 200 µs a second; above 2 s the clock cannot tell the time.
      *
      * @return the clock
      * @throws RangesException.WrongClock if chronyc cannot be run, or says that the clock is not synchronised

@@ -1,5 +1,6 @@
 package dev.multipaxos.ranges;
 
+import dev.multipaxos.Limits;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.PaxosHost;
 import dev.multipaxos.ranges.upkeep.Policy;
@@ -70,6 +71,8 @@ public final class RangeServer implements AutoCloseable {
     /** Describes a server. All servers of a cluster should have the same settings. It is for one thread at a time. */
     public static final class Builder {
 
+        private static final int VALUE_BYTES_MIN = 1 << 20;
+
         private final PaxosHost.Builder host;
         private final HostClient.Builder client = HostClient.builder();
         private IntervalClock clock = IntervalClock.hybrid();
@@ -78,6 +81,7 @@ public final class RangeServer implements AutoCloseable {
         private long splitCallsPerSecond = 20_000;
         private Duration splitAfter = Duration.ofMinutes(1);
         private Duration mergeAfter = Duration.ofMinutes(10);
+        private boolean isUsed;
 
         private Builder(PaxosHost.Builder host) {
             this.host = host;
@@ -162,13 +166,19 @@ public final class RangeServer implements AutoCloseable {
          * @return the running server, which keeps its process alive until it is closed
          * @throws PaxosException.InvalidConfiguration if anything that was given makes no sense
          * @throws PaxosException.StartFailed as {@link PaxosHost.Builder#start}
+         * @throws IllegalStateException if it was called before, since the host's builder has its types then
          */
         public RangeServer start() {
             check();
+            if (isUsed) {
+                throw new IllegalStateException("a server was started with these builders before: make new ones");
+            }
+            isUsed = true;
             RangeTypes types = new RangeTypes(clock, replicas == null ? 0 : replicas);
             PaxosHost started = host.types(types.directory, types.ranges).start();
             HostGroups groups;
             try {
+                checkLimits(started.limits());
                 groups = new HostGroups(client.servers(started.address()).start());
             } catch (RuntimeException e) {
                 started.close();
@@ -178,6 +188,14 @@ public final class RangeServer implements AutoCloseable {
             Upkeep upkeep = new Upkeep(groups.caller(clock, HostGroups.DEADLINE), types.on(started), policy);
             groups.repeat(upkeep::tick, Upkeep.TICK);
             return new RangeServer(started, groups, types);
+        }
+
+        /** A transfer whose piece is refused could neither go on nor back. */
+        private static void checkLimits(Limits limits) {
+            if (limits.valueBytes() < VALUE_BYTES_MIN) {
+                throw new PaxosException.InvalidConfiguration(List.of("Limits.valueBytes " + limits.valueBytes()
+                        + " of a host with ranges must be at least " + VALUE_BYTES_MIN + ", as is the default"));
+            }
         }
 
         private void check() {

@@ -30,6 +30,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p><b>Failures</b> are {@link RangesException}s and {@link PaxosException}s. Nothing was written unless
  * {@link PaxosException#mayHaveBeenApplied} says so; then the transaction takes effect as a whole or not at all.
+ * Within a transaction, any other read or write of the same client throws {@link IllegalStateException}.
  */
 public final class Ranges implements AutoCloseable {
 
@@ -98,15 +99,20 @@ public final class Ranges implements AutoCloseable {
      */
     public <T extends @Nullable Object> T transact(Function<? super Transaction, ? extends T> work) {
         Objects.requireNonNull(work, "work");
-        if (isInTransaction.get()) {
-            throw new IllegalStateException("a transaction cannot begin another, which would commit again with each"
-                    + " attempt: write with the Transaction that the function is given, and not with the Table");
-        }
+        checkOutsideTransaction();
         isInTransaction.set(true);
         try {
             return attempt(client.transaction(), work);
         } finally {
             isInTransaction.remove();
+        }
+    }
+
+    /** What bypasses a transaction would be written again with each attempt, or read without being certified. */
+    void checkOutsideTransaction() {
+        if (isInTransaction.get()) {
+            throw new IllegalStateException("this call would be no part of the transaction that it is made in: read"
+                    + " and write with the Transaction that the function is given, and not with a Table or Ranges");
         }
     }
 
@@ -117,7 +123,7 @@ public final class Ranges implements AutoCloseable {
                 result = new Transaction(this, steps).run(work);
             } catch (PaxosException e) {
                 throw e;
-            } catch (RuntimeException | AssertionError e) {
+            } catch (Exception | AssertionError | StackOverflowError e) { // Other languages throw checked ones, too.
                 if (fitsTogether(steps, e)) {
                     throw e;
                 }
@@ -146,7 +152,7 @@ public final class Ranges implements AutoCloseable {
      * @param work reads, for up to 60 s
      * @param <T> its result
      * @return what it has returned
-     * @throws RangesException.TooOld if it reads for longer
+     * @throws RangesException.TooOld if it reads for longer, or while 32 MiB of a range are overwritten
      */
     public <T extends @Nullable Object> T view(Function<? super View, ? extends T> work) {
         return view(client.view(), work);
@@ -160,7 +166,7 @@ public final class Ranges implements AutoCloseable {
      * @param work reads, until the snapshot is 60 s old
      * @param <T> its result
      * @return what it has returned
-     * @throws RangesException.TooOld if it reads for longer
+     * @throws RangesException.TooOld if it reads for longer, or while 32 MiB of a range are overwritten
      * @throws IllegalArgumentException if the age is negative
      */
     public <T extends @Nullable Object> T view(Duration maxAge, Function<? super View, ? extends T> work) {
@@ -171,6 +177,7 @@ public final class Ranges implements AutoCloseable {
     }
 
     private <T extends @Nullable Object> T view(Sight sight, Function<? super View, ? extends T> work) {
+        checkOutsideTransaction();
         View view = new View(this, sight);
         T result;
         try {
@@ -194,7 +201,7 @@ public final class Ranges implements AutoCloseable {
      * @param table the key's table
      * @param key the lowest key of the upper range; it need not have a value
      * @param <K> keys
-     * @throws PaxosException.OutcomeUnknown if it takes more than five minutes, and goes on
+     * @throws PaxosException.OutcomeUnknown if it takes more than five minutes or the hosts have no room, and may still happen
      */
     public <K> void split(Table<K, ?> table, K key) {
         ByteString border = table.of(this).key(key);
@@ -207,7 +214,7 @@ public final class Ranges implements AutoCloseable {
      * @param table the key's table
      * @param key the lowest key of the upper range
      * @param <K> keys
-     * @throws PaxosException.OutcomeUnknown if it takes more than five minutes, and goes on
+     * @throws PaxosException.OutcomeUnknown if it takes more than five minutes or the hosts have no room, and may still happen
      */
     public <K> void merge(Table<K, ?> table, K key) {
         ByteString border = table.of(this).key(key);

@@ -25,7 +25,7 @@ public abstract sealed class RangesException extends RuntimeException {
         }
     }
 
-    /** A view's snapshot is more than 60 s old, and its versions are gone. Go on in another view. */
+    /** A view's versions are gone: it is 60 s old, or 32 MiB were overwritten in a range since. Go on in another. */
     public static final class TooOld extends RangesException {
         private static final long serialVersionUID = 1;
 

@@ -87,13 +87,15 @@ public final class Table<K, V> {
      * @param key the key
      * @return its value; empty if it has none
      * @throws IllegalArgumentException if the key is longer than {@link Ranges#KEY_BYTES_MAX}
+     * @throws IllegalStateException if it is called within a transaction
      */
     public Optional<V> get(K key) {
+        ranges.checkOutsideTransaction();
         ByteString bytes = key(key);
         Cache known = cache;
         return ranges.await(() -> known == null ? ranges.client.get(bytes) : known.get(bytes), false)
                 .value()
-                .map(this::decodeValue);
+                .map(value -> decodeValue(bytes, value));
     }
 
     /**
@@ -181,13 +183,25 @@ public final class Table<K, V> {
         return ByteString.copyFrom(bytes.array(), bytes.offset(), bytes.length());
     }
 
-    V decodeValue(ByteString value) {
-        return values.decode(Bytes.wrap(value.toByteArray()));
+    V decodeValue(ByteString key, ByteString value) {
+        return decode(values, "value", key, value);
     }
 
     Entry<K, V> decode(Version version) {
-        byte[] key = version.getKey().substring(span.start().size()).toByteArray();
-        return new Entry<>(keys.decode(Bytes.wrap(key)), decodeValue(version.getValue()));
+        ByteString key = version.getKey();
+        return new Entry<>(
+                decode(keys, "key", key, key.substring(span.start().size())), decodeValue(key, version.getValue()));
+    }
+
+    private static <T> T decode(Codec<T> codec, String what, ByteString key, ByteString bytes) {
+        try {
+            return Objects.requireNonNull(codec.decode(Bytes.wrap(bytes.toByteArray())), "the codec makes null of it");
+        } catch (RuntimeException e) {
+            throw new IllegalStateException(
+                    "the " + what + " of " + bytes.size() + " bytes at " + Span.show(key) + " cannot be decoded: " + e
+                            + ". Name the table with the codecs that it was written with",
+                    e);
+        }
     }
 
     @Override

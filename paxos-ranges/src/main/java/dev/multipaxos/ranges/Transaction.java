@@ -31,7 +31,7 @@ public final class Transaction extends View {
     public <K, V> Optional<V> get(Table<K, V> table, K key) {
         checkUsable();
         ByteString bytes = table.of(ranges).key(key);
-        return ranges.await(() -> work.get(bytes, table.cache), false).map(table::decodeValue);
+        return ranges.await(() -> work.get(bytes, table.cache), false).map(value -> table.decodeValue(bytes, value));
     }
 
     /**

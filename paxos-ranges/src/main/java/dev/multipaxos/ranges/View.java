@@ -1,5 +1,6 @@
 package dev.multipaxos.ranges;
 
+import com.google.protobuf.ByteString;
 import dev.multipaxos.ranges.client.Page;
 import dev.multipaxos.ranges.client.Source;
 import dev.multipaxos.ranges.proto.RangesProto.Version;
@@ -45,7 +46,8 @@ public sealed class View permits Transaction {
      * @throws IllegalArgumentException if the key is longer than {@link Ranges#KEY_BYTES_MAX}
      */
     public <K, V> Optional<V> get(Table<K, V> table, K key) {
-        return read(Span.of(table.of(ranges).key(key)), 1).value().map(table::decodeValue);
+        ByteString bytes = table.of(ranges).key(key);
+        return read(Span.of(bytes), 1).value().map(value -> table.decodeValue(bytes, value));
     }
 
     /**

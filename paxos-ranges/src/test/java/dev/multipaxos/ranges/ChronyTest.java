@@ -59,7 +59,8 @@ class ChronyTest {
         Servers.await("a refusal with its cause", () -> told(clock).contains("506 Cannot talk to daemon"));
         Files.writeString(directory.resolve("report"), REPORT);
         Servers.await("the time", () -> {
-            nanos += 1_000_000_000;
+            long later = nanos + 1_000_000_000;
+            nanos = later;
             return told(clock).isEmpty();
         });
     }

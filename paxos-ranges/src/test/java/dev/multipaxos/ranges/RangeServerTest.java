@@ -1,11 +1,16 @@
 package dev.multipaxos.ranges;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.multipaxos.Codec;
+import dev.multipaxos.Limits;
+import dev.multipaxos.Membership;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.PaxosHost;
+import dev.multipaxos.storage.FileStorage;
+import dev.multipaxos.transport.netty.NettyTransport;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -75,7 +80,8 @@ class RangeServerTest {
 
     @Test
     void a_large_range_splits_by_itself_and_all_is_there_after_a_restart() {
-        try (Servers servers = new Servers(directory, server -> server.splitBytes(1 << 20))) {
+        try (Servers servers =
+                new Servers(directory, host -> RangeServer.on(host).splitBytes(1 << 20))) {
             Table<Long, String> pages = servers.client.table("pages", Codec.int64(), Codec.utf8());
             String text = "x".repeat(10_000);
             for (long first = 0; first < 300; first += 50) {
@@ -105,7 +111,8 @@ class RangeServerTest {
     @Test
     void busy_ranges_split_and_quiet_ones_merge_but_for_a_border_that_was_asked_for() {
         try (Servers servers = new Servers(
-                directory, server -> server.splitLoad(10, Duration.ofMillis(1)).mergeAfter(Duration.ofSeconds(1)))) {
+                directory,
+                host -> RangeServer.on(host).splitLoad(10, Duration.ofMillis(1)).mergeAfter(Duration.ofSeconds(1)))) {
             servers.client.split(servers.numbers("pinned"), "here");
             try (Transfers transfers = new Transfers(servers)) {
                 Servers.await("a split", () -> servers.starts().size() > 2);
@@ -117,8 +124,8 @@ class RangeServerTest {
 
     @Test
     void with_a_bound_a_view_holds_what_another_client_was_told() {
-        try (Servers servers =
-                        new Servers(directory, server -> server.clock(IntervalClock.assumed(Duration.ofMillis(5))));
+        try (Servers servers = new Servers(
+                        directory, host -> RangeServer.on(host).clock(IntervalClock.assumed(Duration.ofMillis(5))));
                 Ranges other = servers.client().start()) {
             Table<String, Long> written = servers.numbers("bounded");
             Table<String, Long> read = other.table("bounded", Codec.utf8(), Codec.int64());
@@ -129,6 +136,43 @@ class RangeServerTest {
                 assertThat(seen).contains(count);
             }
         }
+    }
+
+    @Test
+    void a_split_for_which_the_hosts_have_no_room_is_given_up_so_that_a_merge_can_make_some() {
+        try (Servers servers = new Servers(directory, host -> RangeServer.on(host.groupsMax(3)))) {
+            Table<String, Long> table = servers.numbers("t");
+            servers.client.split(table, "m");
+            assertThatThrownBy(() -> servers.client.split(table, "x"))
+                    .isInstanceOf(PaxosException.OutcomeUnknown.class)
+                    .hasMessageContaining("groupsMax");
+            servers.client.merge(table, "m");
+            assertThat(servers.starts()).containsExactly("");
+        }
+    }
+
+    @Test
+    void a_first_range_that_somebody_has_removed_does_not_return_empty() {
+        try (Servers servers = new Servers(directory)) {
+            Table<String, Long> table = servers.numbers("t");
+            servers.client.split(table, "m");
+            servers.get(1).host().remove("ranges/1").join();
+            servers.stop(1, 2, 3);
+            servers.start(1, 2, 3);
+            servers.client.split(table, "x"); // This needs a server that is past its founding.
+            assertThat(servers.get(1).host().names()).contains("ranges/2").doesNotContain("ranges/1");
+        }
+    }
+
+    @Test
+    void a_host_that_takes_no_whole_transaction_is_refused() {
+        RangeServer.Builder builder = RangeServer.on(PaxosHost.builder()
+                .member(1, Membership.of("1=" + Servers.freeAddresses(1).get(0)))
+                .storage(FileStorage.at(directory))
+                .transport(NettyTransport.tcp())
+                .limits(Limits.defaults().withBatchBytes(64 << 10).withValueBytes(128 << 10)));
+        assertThatThrownBy(builder::start).hasMessageContainingAll("valueBytes 131072", "at least 1048576");
+        assertThatIllegalStateException().isThrownBy(builder::start).withMessageContaining("make new ones");
     }
 
     @Test

@@ -191,12 +191,36 @@ class RangesTest {
         });
         assertThat(ranges.<Long>view(view -> view.scan(table).count())).isEqualTo(10_001);
         assertThat(ranges.<Long>transact(tx -> tx.scan(table, 1L).count())).isEqualTo(10_000);
+        assertThat(ranges.<Long>transact(tx -> tx.scan(table).limit(9_999).count()))
+                .isEqualTo(9_999);
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> ranges.transact(tx -> tx.scan(table).count()))
                 .withMessageContaining("10000 keys");
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> ranges.view(view -> view.scan(table, -1L, 1L)))
                 .withMessageContaining("negative numbers");
+    }
+
+    @Test
+    void threads_that_fight_over_keys_in_two_ranges_all_get_through() {
+        Table<String, Long> low = servers.numbers("fight");
+        Table<String, Long> high = servers.numbers("too");
+        inThreads(
+                8,
+                () -> IntStream.range(0, 5)
+                        .forEach(count -> ranges.transact(tx -> {
+                            tx.put(low, "a", tx.get(low, "a").orElse(0L) + 1);
+                            tx.put(high, "a", tx.get(high, "a").orElse(0L) + 1);
+                            return true;
+                        })));
+        assertThat(List.of(low.get("a"), high.get("a"))).containsOnly(Optional.of(40L));
+    }
+
+    private static void inThreads(int count, Runnable work) {
+        Stream.generate(() -> CompletableFuture.runAsync(work, task -> new Thread(task).start()))
+                .limit(count)
+                .toList()
+                .forEach(CompletableFuture::join);
     }
 
     @Test
@@ -207,7 +231,14 @@ class RangesTest {
                     table.put("a", 1L);
                     return true;
                 }))
-                .withMessageContaining("cannot begin another");
+                .withMessageContaining("no part of the transaction");
+        assertThatIllegalStateException().isThrownBy(() -> ranges.transact(tx -> table.get("a")));
+        assertThatIllegalStateException()
+                .isThrownBy(() -> ranges.transact(tx -> ranges.view(view -> view.get(table, "a"))));
+        ranges.table("mistakes", Codec.utf8(), Codec.utf8()).put("text", "abc");
+        assertThatIllegalStateException()
+                .isThrownBy(() -> table.get("text"))
+                .withMessageContainingAll("3 bytes at mistakes/text", "codecs");
         Stream<Table.Entry<String, Long>> late = ranges.view(view -> view.scan(table));
         assertThatIllegalStateException().isThrownBy(late::toList).withMessageContaining("before returning");
         for (String name : List.of("", " a", "a\n", "\ufeffa", "a\0b", "x".repeat(256))) {

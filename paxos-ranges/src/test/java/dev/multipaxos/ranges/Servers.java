@@ -20,7 +20,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
-import java.util.function.UnaryOperator;
+import java.util.function.Function;
 import org.awaitility.Awaitility;
 
 /** Three servers with files and sockets of this machine, and a client of theirs. */
@@ -32,15 +32,15 @@ final class Servers implements AutoCloseable {
     final Ranges client;
 
     private final Path directory;
-    private final UnaryOperator<RangeServer.Builder> settings;
+    private final Function<PaxosHost.Builder, RangeServer.Builder> settings;
     private final List<String> addresses = freeAddresses(4);
     private final Map<Integer, RangeServer> running = new TreeMap<>();
 
     Servers(Path directory) {
-        this(directory, UnaryOperator.identity());
+        this(directory, RangeServer::on);
     }
 
-    Servers(Path directory, UnaryOperator<RangeServer.Builder> settings) {
+    Servers(Path directory, Function<PaxosHost.Builder, RangeServer.Builder> settings) {
         this.directory = directory;
         this.settings = settings;
         start(1, 2, 3);
@@ -83,7 +83,7 @@ final class Servers implements AutoCloseable {
             } else {
                 host.join(new Member(id, addresses.get(id - 1)), addresses.get(0), addresses.get(1));
             }
-            running.put(id, settings.apply(RangeServer.on(host)).start());
+            running.put(id, settings.apply(host).start());
         }
     }
 

@@ -64,30 +64,45 @@ public final class Borders {
 
     /** {@return ends when a range begins at the key, and goes on doing so} */
     public CompletableFuture<Void> split(ByteString key, Duration deadline) {
-        return change(Request.newBuilder().setSplit(border(key)), key, new Patience(caller.groups, deadline));
+        return change(Request.newBuilder().setSplit(border(key)), key, new Patience(caller.groups, deadline), false);
     }
 
     /** {@return ends when no range begins at the key} */
     public CompletableFuture<Void> merge(ByteString key, Duration deadline) {
-        return change(Request.newBuilder().setMerge(border(key)), key, new Patience(caller.groups, deadline));
+        return change(Request.newBuilder().setMerge(border(key)), key, new Patience(caller.groups, deadline), false);
     }
 
     private static Border border(ByteString key) {
         return Border.newBuilder().setKey(key).build();
     }
 
-    /** The directory begins a transfer, says that one is under way, or says that the border is as it is wanted. */
-    private CompletableFuture<Void> change(Request.Builder command, ByteString key, Patience patience) {
-        return caller.propose(GroupNames.DIRECTORY, command).thenCompose(answer -> {
-            if (answer.getStatus() == Status.DONE) {
-                return Futures.done();
-            } else if (patience.isOver()) {
-                return failedFuture(new PaxosException.OutcomeUnknown("the range of " + Span.show(key)
-                        + " is still in a split or merge after "
-                        + patience.passed().toSeconds()
-                        + " s. That goes on by itself, once both ranges have a majority; the hosts' logs say more"));
-            }
-            return caller.groups.sleep(POLL_NANOS).thenCompose(slept -> change(command, key, patience));
-        });
+    /** The directory notes a transfer, says that one is under way, or says that the border is as it is wanted. */
+    private CompletableFuture<Void> change(
+            Request.Builder command, ByteString key, Patience patience, boolean isNoted) {
+        return caller.propose(GroupNames.DIRECTORY, command)
+                .exceptionallyCompose(failure -> failedFuture(
+                        isNoted ? goesOn(key, Futures.cause(failure).getMessage()) : failure))
+                .thenCompose(answer -> {
+                    if (answer.getStatus() == Status.DONE) {
+                        return Futures.done();
+                    } else if (isNoted && answer.getStatus() == Status.OK) {
+                        return failedFuture(
+                                goesOn(key, "the first attempt was given up, as when hosts have their groupsMax"));
+                    } else if (patience.isOver()) {
+                        return failedFuture(goesOn(
+                                key,
+                                "it has not ended after " + patience.passed().toSeconds()
+                                        + " s, and needs a majority of both ranges"));
+                    }
+                    return caller.groups
+                            .sleep(POLL_NANOS)
+                            .handle((slept, closed) -> isNoted || answer.getStatus() == Status.OK)
+                            .thenCompose(noted -> change(command, key, patience, noted));
+                });
+    }
+
+    private static PaxosException goesOn(ByteString key, @Nullable String why) {
+        return new PaxosException.OutcomeUnknown(
+                "the split or merge at " + Span.show(key) + " may still happen, and the hosts' logs say more: " + why);
     }
 }

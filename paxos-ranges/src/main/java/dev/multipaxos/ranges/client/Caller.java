@@ -86,7 +86,7 @@ public final class Caller {
             int group, Request request, Function<Request, CompletableFuture<Answer>> call) {
         return group == GroupNames.DIRECTORY
                 ? callDirectory(request, call, patience())
-                : call.apply(request).handle((answer, failure) -> {
+                : callWhenThereIsRoom(request, call, patience()).handle((answer, failure) -> {
                     if (failure == null) {
                         seen.accumulateAndGet(answer.getClock(), Math::max);
                         return valid(answer);
@@ -97,22 +97,38 @@ public final class Caller {
                 });
     }
 
+    /** A call that found a queue full was not sent. */
+    private static CompletableFuture<Answer> callWhenThereIsRoom(
+            Request request, Function<Request, CompletableFuture<Answer>> call, Patience patience) {
+        return call.apply(request)
+                .exceptionallyCompose(
+                        failure -> Futures.cause(failure) instanceof PaxosException.Overloaded && !patience.isOver()
+                                ? patience.pause().thenCompose(paused -> callWhenThereIsRoom(request, call, patience))
+                                : failedFuture(failure));
+    }
+
     /** Hosts that start for the first time take a moment to create the directory. */
     private CompletableFuture<Answer> callDirectory(
             Request request, Function<Request, CompletableFuture<Answer>> call, Patience patience) {
-        return call.apply(request).thenApply(Caller::valid).exceptionallyCompose(failure -> {
-            if (!(Futures.cause(failure) instanceof PaxosException.NotHere)) {
-                return failedFuture(failure);
-            }
-            return patience.pause(() -> "these hosts have no directory of ranges. Start them with RangeServer.on(…);"
-                            + " the first time all founders must run")
-                    .thenCompose(paused -> callDirectory(request, call, patience));
-        });
+        return callWhenThereIsRoom(request, call, patience)
+                .thenApply(Caller::valid)
+                .exceptionallyCompose(failure -> {
+                    if (!(Futures.cause(failure) instanceof PaxosException.NotHere)) {
+                        return failedFuture(failure);
+                    }
+                    return patience.pause(
+                                    () -> "these hosts have no directory of ranges. Start them with RangeServer.on(…);"
+                                            + " the first time all founders must run")
+                            .thenCompose(paused -> callDirectory(request, call, patience));
+                });
     }
 
     private static Answer valid(Answer answer) {
         if (answer.getStatus() == Status.INVALID) {
             throw new PaxosException.NotExecuted(answer.getText());
+        } else if (answer.getStatus() == Status.TIMELESS) {
+            throw new RangesException.WrongClock("the host that leads the group \""
+                    + GroupNames.of(GroupNames.DIRECTORY) + "\" cannot tell the time: " + answer.getText());
         }
         return answer;
     }

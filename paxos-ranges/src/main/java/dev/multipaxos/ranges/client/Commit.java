@@ -36,14 +36,12 @@ final class Commit {
 
     private final RangeClient client;
     private final Caller caller;
-    private final int preferred;
+
     private final Map<Integer, Part.Builder> parts = new LinkedHashMap<>();
 
-    /** The preferred range is the coordinator, if it takes part. */
-    Commit(RangeClient client, int preferred) {
+    Commit(RangeClient client) {
         this.client = client;
         this.caller = client.caller;
-        this.preferred = preferred;
     }
 
     CompletableFuture<Outcome> run(List<Page> reads, Collection<Version> writes) {
@@ -54,9 +52,9 @@ final class Commit {
         if (writes.isEmpty()) {
             return check();
         }
-        int coordinator = parts.containsKey(preferred)
-                ? preferred
-                : parts.keySet().iterator().next();
+        // The range of the lowest written key decides. Rivals that chose otherwise would each hold what the other
+        // needs.
+        int coordinator = parts.keySet().iterator().next();
         Part own = requireNonNull(parts.remove(coordinator)).build();
         return caller.stamp()
                 .thenCompose(time -> parts.isEmpty()

@@ -5,12 +5,14 @@ import static java.util.concurrent.CompletableFuture.failedFuture;
 import dev.multipaxos.PaxosException;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /** How long one operation goes on trying, and its pauses in between. It is used by one step at a time. */
 public final class Patience {
 
     private static final long PAUSE_NANOS_MIN = 500_000;
+    private static final long PAUSE_NANOS_MAX = 1_000_000_000;
     private static final int DOUBLINGS_MAX = 8;
 
     private final Groups groups;
@@ -40,6 +42,14 @@ public final class Patience {
     /** Pauses for a random time that grows, so that those who are in each other's way part. */
     CompletableFuture<Void> pause() {
         return groups.sleep(Math.floorMod(groups.random(), PAUSE_NANOS_MIN << Math.min(pauses++, DOUBLINGS_MAX)));
+    }
+
+    /** Pauses behind a lost attempt. Rivals get through one by one when the pauses are some attempts long for each. */
+    CompletableFuture<Void> pauseBehind(long attemptNanos) {
+        long mostNanos =
+                Math.min(Math.max(attemptNanos, PAUSE_NANOS_MIN), PAUSE_NANOS_MAX) << Math.min(pauses++, DOUBLINGS_MAX);
+        long allowedNanos = Math.min(TimeUnit.NANOSECONDS.convert(deadline) / 8 + 1, PAUSE_NANOS_MAX);
+        return groups.sleep(Math.floorMod(groups.random(), Math.min(mostNanos, allowedNanos)));
     }
 
     /** Pauses, or fails with {@link PaxosException.Unavailable} when it is over. */

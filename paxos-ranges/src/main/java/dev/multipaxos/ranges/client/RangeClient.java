@@ -5,17 +5,20 @@ import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import com.google.protobuf.ByteString;
 import dev.multipaxos.ranges.proto.RangesProto.Answer;
+import dev.multipaxos.ranges.proto.RangesProto.Holder;
 import dev.multipaxos.ranges.proto.RangesProto.Nothing;
 import dev.multipaxos.ranges.proto.RangesProto.Read;
 import dev.multipaxos.ranges.proto.RangesProto.Request;
 import dev.multipaxos.ranges.proto.RangesProto.Status;
 import dev.multipaxos.ranges.wire.Span;
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 
 /** A client of the ranges, as steps that never wait. {@code Ranges} waits for them. Thread-safe. */
 public final class RangeClient {
@@ -49,9 +52,11 @@ public final class RangeClient {
         return new Sight(this, Math.max(1, TimeUnit.MICROSECONDS.convert(maxAge)));
     }
 
-    /** Reads one key, linearizably. */
+    /** Reads one key, linearizably. Only the first holder that it meets can have been acknowledged before (R7). */
     public CompletableFuture<Page> get(ByteString key) {
-        return newest(Span.of(key), 1, Groups.Reach.LINEARIZABLE, Integer.MAX_VALUE, caller.patience())
+        Set<Long> met = new HashSet<>();
+        Predicate<Holder> isPassed = holder -> met.add(holder.getTransaction()) && met.size() > 1;
+        return newest(Span.of(key), 1, Groups.Reach.LINEARIZABLE, isPassed, caller.patience())
                 .thenCompose(page ->
                         caller.time.awaitPast(page.newest(), caller.patience()).thenApply(past -> page));
     }
@@ -59,20 +64,22 @@ public final class RangeClient {
     /**
      * Reads the newest versions that are sure.
      *
-     * @param waitsMax how often to wait for a held write, which may be acknowledged already (R7)
+     * @param isPassed says of a held write that it is not waited for
      */
-    CompletableFuture<Page> newest(Span keys, int limit, Groups.Reach reach, int waitsMax, Patience patience) {
+    CompletableFuture<Page> newest(
+            Span keys, int limit, Groups.Reach reach, Predicate<Holder> isPassed, Patience patience) {
         return routes.find(keys.start()).thenCompose(place -> {
             Span asked = keys.below(place.keys().end());
             Read.Builder read = Read.newBuilder().setKeys(asked.toKeys()).setLimit(limit);
             return caller.read(place.range(), reach, Request.newBuilder().setRead(read))
                     .thenCompose(answer -> {
-                        if (answer.getStatus() == Status.OK && (!answer.hasHolder() || patience.pauses() >= waitsMax)) {
+                        if (answer.getStatus() == Status.OK
+                                && (!answer.hasHolder() || isPassed.test(answer.getHolder()))) {
                             return completedFuture(Page.of(asked, answer));
                         }
                         return getPast(place.range(), asked, answer, patience)
                                 .thenCompose(
-                                        past -> newest(keys, limit, Groups.Reach.LINEARIZABLE, waitsMax, patience));
+                                        past -> newest(keys, limit, Groups.Reach.LINEARIZABLE, isPassed, patience));
                     });
         });
     }

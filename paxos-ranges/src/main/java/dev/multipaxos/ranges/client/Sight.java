@@ -82,7 +82,8 @@ public final class Sight implements Source {
             case FORGOTTEN ->
                 failedFuture(new RangesException.TooOld("the view is of " + Time.show(at) + ", and range " + range
                         + " is at " + Time.show(answer.getClock())
-                        + ". Versions are kept for 60 s: read less in one view, and go on in the next"));
+                        + ". A range keeps what was overwritten for 60 s, and at most 32 MiB of it: read less in one view,"
+                        + " and go on in the next"));
             default -> client.getPast(range, keys, answer, patience);
         };
     }

@@ -49,14 +49,13 @@ public final class Work implements Source {
     private long bytes;
     private int scanned;
 
-    /** The range that has refused last decides next time, since it then holds nothing. */
-    private int contended;
-
+    private long attemptNanos; // when the present attempt began
     private long timestamp;
 
     Work(RangeClient client) {
         this.client = client;
         this.patience = client.caller.patience();
+        this.attemptNanos = client.caller.groups.nanoTime();
     }
 
     /** {@return the timestamp of its commit; 0 before that, or if it has written nothing} */
@@ -86,10 +85,11 @@ public final class Work implements Source {
     /** The page has the transaction's own writes in it. */
     @Override
     public CompletableFuture<Page> read(Span keys, int limit) {
-        return fetch(keys, Math.min(limit, SCANNED_MAX + 1 - scanned)).thenApply(page -> {
+        return fetch(keys, Math.min(limit, SCANNED_MAX - scanned)).thenApply(page -> {
             if (scanned + page.versions().size() > SCANNED_MAX) {
-                throw new IllegalArgumentException("a transaction scans at most " + SCANNED_MAX
-                        + " keys. Read more in a view, or change them in several transactions");
+                throw new IllegalArgumentException("the scans of a transaction fetch at most " + SCANNED_MAX
+                        + " keys, each 16 or more if there are so many. Give them ends, read more in a view, or"
+                        + " divide the transaction into several");
             }
             scanned += page.versions().size();
             relyOn(page);
@@ -105,7 +105,8 @@ public final class Work implements Source {
     /** What is read is certified later, so the first attempt spares the leader its round. */
     private CompletableFuture<Page> fetch(Span keys, int limit) {
         Groups.Reach reach = patience.pauses() == 0 ? Groups.Reach.LEADER : Groups.Reach.LINEARIZABLE;
-        return client.newest(keys, limit, reach, WAITS_MAX, client.caller.patience());
+        Patience waits = client.caller.patience();
+        return client.newest(keys, limit, reach, holder -> waits.pauses() >= WAITS_MAX, waits);
     }
 
     private void relyOn(Page page) {
@@ -154,7 +155,7 @@ public final class Work implements Source {
      * @return true if it is committed; false if it is not, and the next attempt is to begin now
      */
     public CompletableFuture<Boolean> commit() {
-        return new Commit(client, contended)
+        return new Commit(client)
                 .run(reads, writes.values())
                 .whenComplete((outcome, failure) ->
                         forgetCached(outcome != null && outcome.answer().getStatus() == Status.OK))
@@ -191,14 +192,15 @@ public final class Work implements Source {
         cached.clear();
         bytes = 0;
         scanned = 0;
-        contended = range;
+
         if (patience.isOver()) {
             return failedFuture(giveUp(range, refusal));
         }
         if (refusal.hasHolder()) {
             Futures.leave(client.settlement.onHindered(range, refusal.getHolder(), patience));
         }
-        return patience.pause();
+        Groups groups = client.caller.groups;
+        return patience.pauseBehind(groups.nanoTime() - attemptNanos).thenRun(() -> attemptNanos = groups.nanoTime());
     }
 
     private RuntimeException giveUp(int range, Answer refusal) {

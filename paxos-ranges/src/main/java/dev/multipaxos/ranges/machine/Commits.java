@@ -136,7 +136,7 @@ final class Commits {
     /** {@return a key that may have a version above {@code since}; null if none has (R1)} */
     private static @Nullable ByteString changed(RangeState state, Span keys, long since) {
         Version newest = state.versions.first(keys);
-        if (since < state.versions.deletionsAbove() && (newest == null || !keys.isOneKey())) {
+        if (since < state.versions.completeFrom() && (newest == null || !keys.isOneKey())) {
             return keys.start(); // A deletion may have been collected since.
         }
         while (newest != null && newest.getTimestamp() <= since) {

@@ -60,6 +60,8 @@ public final class DirectoryMachine implements StateMachine<Request, Answer> {
         Answer.Builder answer = switch (command.getKindCase()) {
             case SPLIT -> split(command.getSplit());
             case MERGE -> merge(command.getMerge());
+            case BEGIN -> onBegin(command.getBegin());
+            case CANCEL -> onCancel(command.getCancel());
             case SWITCH -> onSwitch(command.getSwitch());
             case END -> onEnd(command.getEnd());
             default -> Messages.invalid(command.getKindCase() + " is no command of the directory");
@@ -84,7 +86,7 @@ public final class DirectoryMachine implements StateMachine<Request, Answer> {
         if (routes.size() + transfers.size() >= RANGES_MAX) {
             return Messages.invalid("there are " + RANGES_MAX + " ranges, and there cannot be more: merge some first");
         }
-        return begin(route, ++lastRange, keys.from(border.getKey()), byHand);
+        return note(route, ++lastRange, keys.from(border.getKey()), byHand);
     }
 
     private Answer.Builder merge(Border border) {
@@ -100,10 +102,10 @@ public final class DirectoryMachine implements StateMachine<Request, Answer> {
         int neighbour = below.getValue().getRange();
         return isTransferring(neighbour)
                 ? Messages.answer(Status.HELD)
-                : begin(route, neighbour, Span.of(route.getKeys()), false);
+                : note(route, neighbour, Span.of(route.getKeys()), false);
     }
 
-    private Answer.Builder begin(Route from, int to, Span keys, boolean pinned) {
+    private Answer.Builder note(Route from, int to, Span keys, boolean pinned) {
         Transfer transfer = Transfer.newBuilder()
                 .setId(++lastTransfer)
                 .setFrom(from.getRange())
@@ -113,6 +115,19 @@ public final class DirectoryMachine implements StateMachine<Request, Answer> {
                 .build();
         transfers.put(transfer.getId(), transfer);
         return Messages.answer(Status.OK).addTransfers(transfer);
+    }
+
+    /** The receiver has a group. */
+    private Answer.Builder onBegin(long id) {
+        Transfer begun = transfers.computeIfPresent(
+                id, (key, transfer) -> transfer.toBuilder().setBegun(true).build());
+        return Messages.answer(begun == null ? Status.DONE : Status.OK);
+    }
+
+    /** The hosts take no further group. */
+    private Answer.Builder onCancel(long id) {
+        transfers.computeIfPresent(id, (key, transfer) -> transfer.getBegun() ? transfer : null);
+        return Messages.answer(Status.OK);
     }
 
     /** The receiver has the keys. */
@@ -155,10 +170,18 @@ public final class DirectoryMachine implements StateMachine<Request, Answer> {
             }
             case TRANSFERS -> transfers.values().stream().limit(PAGE).forEach(answer::addTransfers);
             case KNOWS -> answer.setStatus(knows(query.getKnows()) ? Status.OK : Status.DONE);
-            case NOW -> answer.setNow(clock.get());
+            case NOW -> tellTime(answer);
             default -> answer = Messages.invalid(query.getKindCase() + " is no query of the directory");
         }
         return answer.build();
+    }
+
+    private void tellTime(Answer.Builder answer) {
+        try {
+            answer.setNow(clock.get());
+        } catch (RuntimeException e) {
+            answer.setStatus(Status.TIMELESS).setText(String.valueOf(e.getMessage()));
+        }
     }
 
     private boolean knows(int range) {

@@ -1,13 +1,14 @@
 package dev.multipaxos.ranges.machine;
 
-import static java.util.Objects.requireNonNull;
-
 import com.google.protobuf.ByteString;
 import dev.multipaxos.ranges.proto.RangesProto.Held;
 import dev.multipaxos.ranges.proto.RangesProto.Relied;
 import dev.multipaxos.ranges.wire.Span;
+import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.NavigableSet;
@@ -24,21 +25,37 @@ final class Holds {
 
     // Who has read a key or a span; the lowest id counts first, so that all members name the same one.
     private final Map<ByteString, NavigableSet<Long>> keyReaders = new HashMap<>();
-    private final NavigableSet<Long> spanReaders = new TreeSet<>();
+    private final Map<Long, NavigableMap<ByteString, Span>> spansByReader = new TreeMap<>();
 
     void add(Held held) {
         long transaction = held.getHolder().getTransaction();
         byTransaction.put(transaction, held);
         held.getPart().getWritesList().forEach(write -> writes.put(write.getKey(), held));
+        List<Span> spans = new ArrayList<>();
         for (Relied read : held.getPart().getReadsList()) {
             if (read.getKeys().hasEnd()) {
-                spanReaders.add(transaction);
+                spans.add(Span.of(read.getKeys()));
             } else {
                 keyReaders
                         .computeIfAbsent(read.getKeys().getStart(), key -> new TreeSet<>())
                         .add(transaction);
             }
         }
+        if (!spans.isEmpty()) {
+            spansByReader.put(transaction, outermost(spans));
+        }
+    }
+
+    /** {@return by their starts, the spans that lie within no other} The last one that begins at or below a key ends last. */
+    private static NavigableMap<ByteString, Span> outermost(List<Span> spans) {
+        spans.sort(Comparator.comparing(Span::start, Span.ORDER));
+        NavigableMap<ByteString, Span> byStart = new TreeMap<>(Span.ORDER);
+        for (Span span : spans) {
+            if (byStart.isEmpty() || !byStart.lastEntry().getValue().contains(span)) {
+                byStart.put(span.start(), span);
+            }
+        }
+        return byStart;
     }
 
     /** Lets go. {@return what was held; null if nothing was} */
@@ -47,7 +64,7 @@ final class Holds {
         Held held = byTransaction.remove(transaction);
         if (held != null) {
             held.getPart().getWritesList().forEach(write -> writes.remove(write.getKey()));
-            spanReaders.remove(transaction);
+            spansByReader.remove(transaction);
             for (Relied read : held.getPart().getReadsList()) {
                 keyReaders.computeIfPresent(read.getKeys().getStart(), (key, readers) -> {
                     readers.remove(transaction);
@@ -97,10 +114,10 @@ final class Holds {
         if (readers != null) {
             return byTransaction.get(readers.first());
         }
-        for (long transaction : spanReaders) {
-            Held held = requireNonNull(byTransaction.get(transaction));
-            if (hasRead(held, Span.of(key))) {
-                return held;
+        for (Map.Entry<Long, NavigableMap<ByteString, Span>> reader : spansByReader.entrySet()) {
+            Map.Entry<ByteString, Span> below = reader.getValue().floorEntry(key);
+            if (below != null && below.getValue().contains(key)) {
+                return byTransaction.get(reader.getKey());
             }
         }
         return null;

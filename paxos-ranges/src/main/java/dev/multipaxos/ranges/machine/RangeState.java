@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
 final class RangeState {
 
     /** So long a version can be read after a newer one was written. */
-    static final long KEPT_MICROS = 60_000_000;
+    private static final long KEPT_MICROS = 60_000_000;
 
     private static final long STEP_MICROS_MIN = 100_000;
     private static final long STEP_MICROS_MAX = 1_000_000;
@@ -86,7 +86,7 @@ final class RangeState {
 
     /** {@return below this timestamp nothing can be read any more} */
     long horizon() {
-        return clock - KEPT_MICROS;
+        return Math.max(clock - KEPT_MICROS, versions.completeFrom());
     }
 
     /** {@return up to which timestamp no version can appear in a span any more (R1)} */
@@ -108,8 +108,8 @@ final class RangeState {
     }
 
     void collect() {
-        versions.collect(horizon(), isTransferring());
-        recent.collect(horizon());
+        versions.collect(clock - KEPT_MICROS, clock, isTransferring());
+        recent.collect(clock - KEPT_MICROS);
     }
 
     Snapshot snapshot() {
@@ -133,7 +133,7 @@ final class RangeState {
                 .setClock(clock)
                 .setMarkedClock(markedClock)
                 .setMarkedLogTime(markedLogTime)
-                .setDeletionsAbove(versions.deletionsAbove())
+                .setCompleteFrom(versions.completeFrom())
                 .setOwned(owned)
                 .setHeld(holds.all().size())
                 .setDecisions(decided.size());
@@ -148,7 +148,7 @@ final class RangeState {
         state.clock = head.getClock();
         state.markedClock = head.getMarkedClock();
         state.markedLogTime = head.getMarkedLogTime();
-        state.versions.lackDeletions(head.getDeletionsAbove());
+        state.versions.lackBelow(head.getCompleteFrom());
         state.lastTransfer = owned.getLastTransfer();
         state.giving = owned.hasGiving() ? owned.getGiving() : null;
         state.taking = owned.hasTaking() ? owned.getTaking() : null;

@@ -45,7 +45,9 @@ final class TransferSteps {
             return unknown(state, export.getTransfer());
         }
         Span keys = given(state);
-        Answer.Builder piece = Messages.answer(Status.OK).setTimestamp(state.sure(keys));
+        Answer.Builder piece = Messages.answer(Status.OK)
+                .setTimestamp(state.sure(keys))
+                .setCompleteFrom(state.versions.completeFrom());
         if (state.sealedAt.isPresent()) {
             Held held = state.holds.anybody(keys);
             if (held != null) {
@@ -116,7 +118,11 @@ final class TransferSteps {
         Span keys = Span.of(transfer.getKeys());
         boolean fits = !keys.isEmpty() && (state.span.isEmpty() || keys.start().equals(state.span.end()));
         if (transfer.getId() > state.lastTransfer && !state.isTransferring() && fits) {
-            state.taking = arrival.toBuilder().clearVersions().clearCopied().build();
+            state.taking = arrival.toBuilder()
+                    .clearVersions()
+                    .clearCopied()
+                    .clearCompleteFrom()
+                    .build();
         }
         Arrival taking = state.taking;
         if (taking == null || taking.getTransfer().getId() != transfer.getId()) {
@@ -151,7 +157,7 @@ final class TransferSteps {
             Transfer transfer = requireNonNull(state.taking).getTransfer();
             Span keys = Span.of(transfer.getKeys());
             state.hear(giversClock); // No version may appear below what was read there.
-            state.versions.lackDeletions(giversClock - RangeState.KEPT_MICROS);
+            state.versions.lackBelow(Math.min(last.getCompleteFrom(), state.clock));
             state.recent.missed(state.clock);
             state.span = state.span.isEmpty() ? keys : new Span(state.span.start(), keys.end());
             state.taking = null;

@@ -23,6 +23,9 @@ final class Versions {
     /** The heap holds about so much for a version besides its key and value. */
     private static final int OVERHEAD_BYTES = 160;
 
+    /** Versions that newer ones hide go early when they take more, or one key could fill the heap. */
+    static final long HIDDEN_BYTES_MAX = 32 << 20;
+
     /** One command removes about so many old versions at most, which takes some milliseconds. */
     private static final int COLLECTED_MAX = 16_384;
 
@@ -40,7 +43,8 @@ final class Versions {
 
     private final List<Version> keptDeletions = new ArrayList<>();
     private long bytes;
-    private long deletionsAbove;
+    private long hiddenBytes;
+    private long completeFrom;
 
     /** Adds a version, unless it is there. */
     void add(Version version) {
@@ -48,12 +52,16 @@ final class Versions {
             return;
         }
         bytes += bytes(version);
-        if (!version.hasValue() || ofSameKey(version, all.higher(version)) != null) {
+        Version older = ofSameKey(version, all.higher(version));
+        Version newer = ofSameKey(version, all.lower(version));
+        if (!version.hasValue() || older != null) {
             hiding.add(version);
         }
-        Version newer = ofSameKey(version, all.lower(version));
         if (newer != null) {
             hiding.add(newer);
+            hiddenBytes += bytes(version);
+        } else if (older != null) {
+            hiddenBytes += bytes(older);
         }
     }
 
@@ -82,39 +90,41 @@ final class Versions {
     }
 
     /**
-     * Removes versions that nobody can see who reads at the horizon or above.
+     * Removes versions that nobody can see who reads at a timestamp or above, and younger ones while too many are hidden.
      *
+     * @param clock nothing is removed that can be seen at this timestamp
      * @param keepsDeletions true during a transfer, whose receiver would otherwise keep what was deleted meanwhile
      */
-    void collect(long horizon, boolean keepsDeletions) {
+    void collect(long oldest, long clock, boolean keepsDeletions) {
         if (!keepsDeletions) {
             hiding.addAll(keptDeletions);
             keptDeletions.clear();
         }
         int count = all.size(); // Only what is removed counts, since a restored member has fewer that remove nothing.
-        while (!hiding.isEmpty() && hiding.element().getTimestamp() <= horizon && count - all.size() < COLLECTED_MAX) {
+        while (!hiding.isEmpty()
+                && hiding.element().getTimestamp() <= (hiddenBytes > HIDDEN_BYTES_MAX ? clock : oldest)
+                && count - all.size() < COLLECTED_MAX) {
             Version version = hiding.remove();
             for (Version older = ofSameKey(version, all.higher(version));
                     older != null;
                     older = ofSameKey(version, all.higher(version))) {
-                remove(older);
+                remove(older, version);
             }
             if (!version.hasValue() && keepsDeletions) {
                 keptDeletions.add(version);
             } else if (!version.hasValue()) {
-                remove(version);
-                lackDeletions(version.getTimestamp());
+                remove(version, version);
             }
         }
     }
 
-    /** {@return a timestamp above which no deletion was collected} */
-    long deletionsAbove() {
-        return deletionsAbove;
+    /** {@return from this timestamp on nothing that can be seen was removed, and above it no deletion} */
+    long completeFrom() {
+        return completeFrom;
     }
 
-    void lackDeletions(long upTo) {
-        deletionsAbove = Math.max(deletionsAbove, upTo);
+    void lackBelow(long timestamp) {
+        completeFrom = Math.max(completeFrom, timestamp);
     }
 
     /** {@return whether there is something to collect once time has passed} */
@@ -125,7 +135,12 @@ final class Versions {
     /** Removes all versions in a span that has keys. */
     void drop(Span span) {
         NavigableSet<Version> dropped = in(span);
-        dropped.forEach(version -> bytes -= bytes(version));
+        Version before = null;
+        for (Version version : dropped) {
+            bytes -= bytes(version);
+            hiddenBytes -= ofSameKey(version, before) == null ? 0 : bytes(version);
+            before = version;
+        }
         dropped.clear();
         hiding.removeIf(version -> span.contains(version.getKey()));
         keptDeletions.removeIf(version -> span.contains(version.getKey()));
@@ -163,9 +178,11 @@ final class Versions {
         return among.isEmpty() ? Stream.empty() : all.tailSet(among.first()).stream();
     }
 
-    private void remove(Version version) {
+    private void remove(Version version, Version hider) {
         if (all.remove(version)) {
             bytes -= bytes(version);
+            hiddenBytes -= ofSameKey(version, all.lower(version)) == null ? 0 : bytes(version);
+            lackBelow(hider.getTimestamp());
         }
     }
 

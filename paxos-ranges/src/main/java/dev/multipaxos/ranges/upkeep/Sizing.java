@@ -6,6 +6,7 @@ import dev.multipaxos.ranges.client.Futures;
 import dev.multipaxos.ranges.client.Groups;
 import dev.multipaxos.ranges.proto.RangesProto.Answer;
 import dev.multipaxos.ranges.proto.RangesProto.Border;
+import dev.multipaxos.ranges.proto.RangesProto.Keys;
 import dev.multipaxos.ranges.proto.RangesProto.Measure;
 import dev.multipaxos.ranges.proto.RangesProto.Request;
 import dev.multipaxos.ranges.proto.RangesProto.Status;
@@ -23,7 +24,7 @@ final class Sizing {
 
     private static final Logger LOG = LoggerFactory.getLogger(Sizing.class);
 
-    /** A range that is too large and has no middle is walked through again after so long. */
+    /** A range that is too large and has not split is walked through again after so long. */
     private static final long MIDDLE_EVERY_NANOS = 10_000_000_000L;
 
     /** How many calls a range had had at some moment. */
@@ -43,7 +44,8 @@ final class Sizing {
 
     private @Nullable Count lastLook;
     private long calmNanos; // when it was last seen below the rate that splits it
-    private long walkNanos; // when it may be walked through next
+    private long walkNanos; // when it may be walked through next, if it still has these keys
+    private Keys walked = Keys.getDefaultInstance();
 
     // Neighbours are compared every half of the time for which they must be quiet.
     private long comparedNanos;
@@ -56,7 +58,6 @@ final class Sizing {
         this.policy = policy;
         this.range = range;
         this.comparedNanos = caller.groups().nanoTime();
-        this.walkNanos = comparedNanos;
     }
 
     /** {@return whether it is time to compare the range with its neighbour, even if it rests} */
@@ -77,7 +78,10 @@ final class Sizing {
         } else if (now.nanos() - calmNanos >= TimeUnit.NANOSECONDS.convert(policy.splitAfter())) {
             calmNanos = now.nanos();
             return split(Measure.CALLS, Math.round(rate) + " calls a second");
-        } else if (summary.getBytes() > policy.splitBytes() && now.nanos() - walkNanos >= 0) {
+        } else if (summary.getBytes() > policy.splitBytes()
+                && (now.nanos() - walkNanos >= 0 || !walked.equals(summary.getKeys()))) {
+            walked = summary.getKeys();
+            walkNanos = now.nanos() + MIDDLE_EVERY_NANOS;
             return split(Measure.BYTES, summary.getBytes() + " bytes");
         }
         return isDue() ? compare(summary, now) : Futures.done();
@@ -89,7 +93,7 @@ final class Sizing {
                 Request.Builder split = Request.newBuilder().setSplit(border(summary.getMiddle()));
                 return begin(split, "splits at " + Span.show(summary.getMiddle()) + ": it has " + why);
             }
-            walkNanos = caller.groups().nanoTime() + MIDDLE_EVERY_NANOS;
+
             return Futures.done();
         });
     }

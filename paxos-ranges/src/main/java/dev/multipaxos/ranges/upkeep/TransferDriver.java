@@ -1,5 +1,7 @@
 package dev.multipaxos.ranges.upkeep;
 
+import static java.util.concurrent.CompletableFuture.failedFuture;
+
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.ranges.client.Caller;
 import dev.multipaxos.ranges.client.Futures;
@@ -59,6 +61,27 @@ final class TransferDriver {
     }
 
     CompletableFuture<Void> run() {
+        return transfer.getBegun()
+                ? goOn()
+                : hosting.create(transfer.getTo())
+                        .thenAccept(created -> {})
+                        .exceptionallyCompose(this::cancelIfRefused)
+                        .thenCompose(created ->
+                                step(GroupNames.DIRECTORY, Request.newBuilder().setBegin(transfer.getId())))
+                        .thenCompose(begun -> unlessDone(begun, this::goOn));
+    }
+
+    /** A split that waits for room on the hosts would keep its range from the merge that makes room. */
+    private CompletableFuture<Void> cancelIfRefused(Throwable failure) {
+        if (!(Futures.cause(failure) instanceof PaxosException.NotExecuted refusal)) {
+            return failedFuture(failure);
+        }
+        LOG.warn("range {} cannot split: {}", transfer.getFrom(), refusal.getMessage());
+        return step(GroupNames.DIRECTORY, Request.newBuilder().setCancel(transfer.getId()))
+                .thenCompose(cancelled -> failedFuture(failure));
+    }
+
+    private CompletableFuture<Void> goOn() {
         long id = transfer.getId();
         return (transfer.getSwitched() ? Futures.done() : handOver())
                 .thenCompose(opened ->
@@ -77,9 +100,7 @@ final class TransferDriver {
     /** Ends when the receiver has the keys. Each range says DONE only after that. */
     private CompletableFuture<Void> handOver() {
         token = caller.groups().random();
-        return hosting.create(transfer.getTo())
-                .thenCompose(
-                        created -> step(transfer.getTo(), Request.newBuilder().setExpect(arrival())))
+        return step(transfer.getTo(), Request.newBuilder().setExpect(arrival()))
                 .thenCompose(expected -> unlessDone(expected, () -> {
                     token = expected.getToken();
                     copied = expected.getTimestamp();
@@ -121,7 +142,10 @@ final class TransferDriver {
                             .thenCompose(slept -> copy(export.setAfter(piece.getRest()))));
         }
         if (first.getDrained()) {
-            return step(transfer.getTo(), Request.newBuilder().setOpen(arrival)).thenAccept(opened -> {});
+            return step(
+                            transfer.getTo(),
+                            Request.newBuilder().setOpen(arrival.setCompleteFrom(piece.getCompleteFrom())))
+                    .thenAccept(opened -> {});
         }
         copied = Math.max(copied, first.getTimestamp());
         boolean isClose = bytes < LAST_ROUND_BYTES || ++rounds >= ROUNDS_MAX;

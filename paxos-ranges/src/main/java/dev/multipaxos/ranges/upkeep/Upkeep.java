@@ -1,12 +1,17 @@
 package dev.multipaxos.ranges.upkeep;
 
+import static java.util.concurrent.CompletableFuture.failedFuture;
+
+import dev.multipaxos.PaxosException;
 import dev.multipaxos.ranges.client.Caller;
 import dev.multipaxos.ranges.client.Futures;
 import dev.multipaxos.ranges.client.Groups;
+import dev.multipaxos.ranges.proto.RangesProto.Measure;
 import dev.multipaxos.ranges.proto.RangesProto.Nothing;
 import dev.multipaxos.ranges.proto.RangesProto.Request;
 import dev.multipaxos.ranges.proto.RangesProto.Transfer;
 import dev.multipaxos.ranges.wire.GroupNames;
+import dev.multipaxos.ranges.wire.Span;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.Map;
@@ -42,9 +47,7 @@ public final class Upkeep {
 
     public void tick() {
         if (!isFounded) {
-            founding.run(() -> hosting.create(GroupNames.FIRST)
-                    .thenCompose(created -> hosting.create(GroupNames.DIRECTORY))
-                    .thenRun(() -> isFounded = true));
+            founding.run(() -> found().thenRun(() -> isFounded = true));
         }
         Map<Integer, Keeper> present = new TreeMap<>();
         for (Hosting.Led led : hosting.led()) {
@@ -57,6 +60,33 @@ public final class Upkeep {
         if (isFounded && !present.isEmpty()) {
             transferring.run(() -> transfer(present.keySet()));
         }
+    }
+
+    /** Neither group is made anew if somebody has removed it: an empty one would claim keys that others have. */
+    private CompletableFuture<Void> found() {
+        Request question = Request.newBuilder().setKnows(GroupNames.FIRST).build();
+        return caller.groups()
+                .read(GroupNames.DIRECTORY, Groups.Reach.LEADER, question)
+                .thenAccept(there -> {})
+                .exceptionallyCompose(failure ->
+                        Futures.cause(failure) instanceof PaxosException.NotHere ? foundAnew() : failedFuture(failure));
+    }
+
+    private CompletableFuture<Void> foundAnew() {
+        return caller.read(
+                        GroupNames.FIRST,
+                        Groups.Reach.LINEARIZABLE,
+                        Request.newBuilder().setDescribe(Measure.NOTHING))
+                .thenCompose(first -> {
+                    if (first.hasSummary()
+                            && !Span.of(first.getSummary().getKeys()).equals(Span.ALL)) {
+                        throw new PaxosException.NotExecuted("there are ranges, and their directory was removed. It"
+                                + " cannot be made anew: begin with empty hosts");
+                    }
+                    return hosting.create(GroupNames.FIRST);
+                })
+                .thenCompose(created -> hosting.create(GroupNames.DIRECTORY))
+                .thenAccept(created -> {});
     }
 
     /** Drives one transfer of those that a range of this host gives. They take turns, since one may be stuck. */

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
+import dev.multipaxos.ranges.RangesException;
+import dev.multipaxos.ranges.machine.DirectoryMachine;
 import dev.multipaxos.ranges.proto.RangesProto.Answer;
 import dev.multipaxos.ranges.proto.RangesProto.Interval;
 import dev.multipaxos.ranges.proto.RangesProto.Request;
@@ -78,6 +80,17 @@ class TimeTest {
         tripsMillis.add(0L);
         new RangeClient(caller).get(ByteString.EMPTY).join();
         assertThat(groups.nanos / 1_000).isGreaterThan(WRITTEN_MICROS + 1_000);
+    }
+
+    @Test
+    void a_host_that_cannot_tell_the_time_says_why() {
+        DirectoryMachine directory = new DirectoryMachine(() -> {
+            throw new RangesException.WrongClock("chronyd is away");
+        });
+        Groups hosts = new ScriptedGroups(question -> completedFuture(directory.query(question).toBuilder()));
+        assertThatThrownBy(new Caller(hosts, null, Duration.ofSeconds(1)).stamp()::join)
+                .hasCauseInstanceOf(RangesException.WrongClock.class)
+                .hasMessageContaining("chronyd is away");
     }
 
     @Test

@@ -52,6 +52,7 @@ class FormatsTest {
             .setToken(4)
             .addVersions(Version.newBuilder().setKey(bytes("n")).setTimestamp(5))
             .setCopied(6)
+            .setCompleteFrom(2)
             .build();
 
     private static final List<Request.Builder> RANGE_COMMANDS = List.of(
@@ -85,6 +86,8 @@ class FormatsTest {
 
     private static final List<Request.Builder> DIRECTORY_COMMANDS = List.of(
             Request.newBuilder().setSplit(Border.newBuilder().setKey(bytes("m"))),
+            Request.newBuilder().setBegin(1),
+            Request.newBuilder().setCancel(1),
             Request.newBuilder().setSwitch(1),
             Request.newBuilder().setEnd(1),
             Request.newBuilder().setMerge(Border.newBuilder().setKey(bytes("m"))));

@@ -18,7 +18,9 @@ import dev.multipaxos.ranges.proto.RangesProto.Request;
 import dev.multipaxos.ranges.proto.RangesProto.Status;
 import dev.multipaxos.ranges.wire.GroupNames;
 import dev.multipaxos.ranges.wire.Span;
+import java.util.List;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** What one range does over time and at its limits. The rules of commits are shown by the model in the test kit. */
@@ -42,6 +44,30 @@ class RangeMachineTest {
         range.pass(61);
         assertThat(range.describe(Measure.NOTHING).getBytes()).isZero();
         assertThat(range.describe(Measure.NOTHING).getHasOldVersions()).isFalse();
+    }
+
+    @Test
+    void a_key_that_is_overwritten_all_the_time_does_not_fill_the_heap() {
+        String value = "x".repeat(1 << 20);
+        List<Long> written =
+                IntStream.range(0, 100).mapToObj(count -> range.put("a", value)).toList();
+        assertThat(range.describe(Measure.NOTHING).getBytes()).isLessThan(Versions.HIDDEN_BYTES_MAX + (2 << 20));
+        assertThat(range.read("a", written.get(60)).getStatus()).isEqualTo(Status.FORGOTTEN);
+        assertThat(range.read("a", written.get(70)).getVersions(0).getTimestamp())
+                .isEqualTo(written.get(70));
+    }
+
+    @Test
+    void a_span_that_is_held_for_reading_keeps_writers_out_beyond_a_span_within_it() {
+        Part.Builder part = Part.newBuilder();
+        Stream.of(keys("c", "d"), keys("b", "f"), keys("h", "i"))
+                .forEach(keys -> part.addReadsBuilder().setKeys(keys));
+        range.apply(Request.newBuilder().setPrepare(Prepare.newBuilder().setPart(part)));
+        assertThat(Stream.of("a", "b", "c", "e", "f", "h", "i")
+                        .filter(key -> range.apply(Request.newBuilder().setCommit(writing(key, "1")))
+                                        .getStatus()
+                                == Status.HELD))
+                .containsExactly("b", "c", "e", "h");
     }
 
     @Test

@@ -54,7 +54,9 @@ class TransferStepsTest {
         giver.apply(Request.newBuilder().setSeal(1));
         Answer last = copy(since);
         assertThat(last.getDrained()).isTrue();
-        taker.apply(Request.newBuilder().setSeen(last.getClock()).setOpen(arrival(7)));
+        taker.apply(Request.newBuilder()
+                .setSeen(last.getClock())
+                .setOpen(arrival(7).setCompleteFrom(last.getCompleteFrom())));
     }
 
     @Test
@@ -83,6 +85,17 @@ class TransferStepsTest {
         for (int count = 0; count < 7; count++) {
             assertThat(taker.value("x", timestamps.get(count))).isEqualTo(count + padding);
         }
+    }
+
+    @Test
+    void versions_that_the_giver_has_removed_early_are_not_taken_for_absent_by_the_receiver() {
+        String value = "x".repeat(1 << 20);
+        long first = giver.put("x", "1");
+        giver.put("x", "2");
+        IntStream.range(0, 40).forEach(count -> giver.put("a", value));
+        begin();
+        handOver(0);
+        assertThat(taker.read("x", first).getStatus()).isEqualTo(Status.FORGOTTEN);
     }
 
     @Test

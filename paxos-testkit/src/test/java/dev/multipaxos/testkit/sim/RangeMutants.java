@@ -53,7 +53,7 @@ final class RangeMutants {
                         "machine/Holds",
                         "WRITE_PASSES_A_HELD_SPAN",
                         "a key in a span that is held for reading is written",
-                        "spanReaders.add(transaction);",
+                        "spans.add(Span.of(read.getKeys()));",
                         ""),
                 of(
                         "machine/RangeMachine",
@@ -142,8 +142,8 @@ final class RangeMutants {
                         "client/RangeClient",
                         "GET_PASSES_A_HELD_WRITE",
                         "a single read does not wait for a held write",
-                        "Integer.MAX_VALUE",
-                        "0"),
+                        "met.size() > 1",
+                        "true"),
                 of(
                         "machine/Reads",
                         "VIEW_AHEAD_OF_THE_CLOCK",
