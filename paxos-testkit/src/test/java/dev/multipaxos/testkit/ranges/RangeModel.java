@@ -88,7 +88,7 @@ final class RangeModel implements World {
     private RangeModel(long seed) {
         random = new SplittableRandom(seed);
         delayNanos = DELAYS_NANOS[random.nextInt(DELAYS_NANOS.length)];
-        boundMicros = random.nextInt(3) == 0 ? Math.min(delayNanos / 1_000 << random.nextInt(1, 8), 400_000) : 0;
+        boundMicros = random.nextInt(3) == 0 ? Math.min((delayNanos / 1_000) << random.nextInt(1, 8), 400_000) : 0;
         skewMicros = boundMicros > 0 ? boundMicros : SKEWS_MICROS[random.nextInt(SKEWS_MICROS.length)];
         tickNanos = Math.max(8 * delayNanos, Upkeep.TICK.toNanos());
         deadline = Duration.ofNanos(Math.max(20 * delayNanos, 4_000_000_000L));
