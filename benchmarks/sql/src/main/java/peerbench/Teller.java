@@ -47,6 +47,9 @@ final class Teller implements AutoCloseable {
     synchronized Outcome transfer(int from, int to, long amount) throws SQLException {
         for (int conflicts = 0; ; conflicts++) {
             try {
+                if (conflicts > 0) {
+                    connection.rollback(); // Galera may tell of its abort here, too.
+                }
                 boolean paid = tryTransfer(from, to, amount);
                 connection.commit();
                 return new Outcome(paid, conflicts);
@@ -55,7 +58,6 @@ final class Teller implements AutoCloseable {
                 if (e.getSQLState() == null || !e.getSQLState().startsWith("40")) {
                     throw e;
                 }
-                connection.rollback();
             }
         }
     }
