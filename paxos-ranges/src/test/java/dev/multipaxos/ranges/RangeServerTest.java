@@ -15,6 +15,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -54,6 +55,22 @@ class RangeServerTest {
     }
 
     @Test
+    void a_client_that_slept_through_a_merge_writes_to_the_range_that_is_left() {
+        try (Servers servers = new Servers(directory);
+                Ranges sleeper = servers.client().start()) {
+            Table<String, Long> table = servers.numbers("t");
+            Table<String, Long> sleepers = sleeper.table("t", Codec.utf8(), Codec.int64());
+            servers.client.split(table, "m");
+            sleepers.put("x", 1L);
+            servers.client.merge(table, "m");
+            Servers.await("the emptied group is removed", () -> IntStream.of(1, 2, 3)
+                    .allMatch(id -> servers.get(id).host().groups().size() == 2));
+            sleepers.put("x", 2L);
+            assertThat(table.get("x")).contains(2L);
+        }
+    }
+
+    @Test
     void transfers_go_on_while_hosts_restart_and_one_is_replaced() {
         try (Servers servers = new Servers(directory);
                 Transfers transfers = new Transfers(servers)) {
@@ -64,10 +81,7 @@ class RangeServerTest {
                 servers.start(id);
             }
             servers.start(4);
-            Servers.await(
-                    "host 4 has joined",
-                    () -> servers.get(1).host().status().inTouch().contains(4));
-            servers.get(1).move(2, 3, 4).join();
+            Servers.await("host 4 has joined, and takes a range", () -> servers.get(1).move(2, 3, 4).handle((moved, refusal) -> refusal == null).join());
             servers.stop(3);
             servers.get(1).host().retire(3).join();
             transfers.awaitMore();
@@ -160,7 +174,8 @@ class RangeServerTest {
             servers.stop(1, 2, 3);
             servers.start(1, 2, 3);
             servers.client.split(table, "x"); // This needs a server that is past its founding.
-            assertThat(servers.get(1).host().names()).contains("ranges/2").doesNotContain("ranges/1");
+            Servers.await("host 1 knows the new range", () -> servers.get(1).host().names().contains("ranges/3"));
+assertThat(servers.get(1).host().names()).doesNotContain("ranges/1");
         }
     }
 
