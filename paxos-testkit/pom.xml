@@ -106,11 +106,6 @@
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-surefire-plugin</artifactId>
-        <configuration>
-          <!-- one computes while the other waits; each has ports of its own, and no collector works beside them -->
-          <forkCount>2</forkCount>
-          <argLine>@{argLine} -Xmx1g -XX:+UseSerialGC -Dio.netty.leakDetection.level=paranoid -Dfork=${surefire.forkNumber}</argLine>
-        </configuration>
         <executions>
           <execution>
             <!-- those of whole nodes over TCP -->

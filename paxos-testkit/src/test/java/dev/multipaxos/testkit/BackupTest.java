@@ -61,7 +61,7 @@ class BackupTest {
     }
 
     private static Membership members(int count) throws IOException {
-        int[] ports = Ports.free(count);
+        int[] ports = Service.freePorts(count);
         String[] members = new String[count];
         for (int i = 0; i < count; i++) {
             members[i] = i + 1 + "=127.0.0.1:" + ports[i];

@@ -43,7 +43,7 @@ final class Hosts implements AutoCloseable {
     Hosts(Path directory) {
         this.directory = directory;
         try {
-            this.ports = Ports.free(5);
+            this.ports = Service.freePorts(5);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

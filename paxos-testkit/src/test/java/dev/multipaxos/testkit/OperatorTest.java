@@ -44,7 +44,7 @@ class OperatorTest {
     @Test
     void a_member_that_is_not_there_is_named() throws Exception {
         try (Operator operator = Operator.start(NettyTransport.tcp())) {
-            String nobody = "127.0.0.1:" + Ports.free(1)[0];
+            String nobody = "127.0.0.1:" + Service.freePorts(1)[0];
             assertThatThrownBy(() -> operator.status(nobody).join())
                     .hasRootCauseInstanceOf(PaxosException.Unavailable.class)
                     .hasMessageContaining(nobody);

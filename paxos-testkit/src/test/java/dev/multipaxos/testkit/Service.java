@@ -7,6 +7,7 @@ import dev.multipaxos.StateMachine;
 import dev.multipaxos.transport.netty.NettyTransport;
 import dev.multipaxos.transport.netty.PaxosClient;
 import java.io.IOException;
+import java.net.ServerSocket;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -41,10 +42,25 @@ final class Service<C, R> implements AutoCloseable {
         this.machines = machines;
         this.commands = commands;
         this.answers = answers;
-        int[] ports = Ports.free(addresses.length);
+        int[] ports = freePorts(addresses.length);
         Arrays.setAll(addresses, i -> "127.0.0.1:" + ports[i]);
         startAll();
         client = newClient();
+    }
+
+    /** {@return ports that were free just now, all different} */
+    static int[] freePorts(int count) throws IOException {
+        List<ServerSocket> sockets = new ArrayList<>();
+        try {
+            while (sockets.size() < count) {
+                sockets.add(new ServerSocket(0));
+            }
+            return sockets.stream().mapToInt(ServerSocket::getLocalPort).toArray();
+        } finally {
+            for (ServerSocket socket : sockets) {
+                socket.close();
+            }
+        }
     }
 
     /** {@return another client, which the caller closes} */
