@@ -299,8 +299,8 @@ class BackupTest {
         Files.move(place.resolve("survivor"), place.resolve("node-3"));
         PaxosNode<Long, Long> third = start(3, old, alpha);
         assertThat(first.propose(1L).join()).isEqualTo(13);
-        assertThat(third.status().log().executedSlot())
-                .isLessThan(first.status().log().executedSlot());
+        Cluster.await(
+                () -> third.status().log().executedSlot() < first.status().log().executedSlot());
         assertThat(third.status().peers().connected()).isEmpty();
     }
 
@@ -326,9 +326,10 @@ class BackupTest {
             });
             keeper.start();
             Cluster.await(() -> lastSlotIn(backups) > 0);
-            add(node, 5);
-            long last = node.status().log().chosenUpTo();
-            Cluster.await(() -> lastSlotIn(backups) >= last);
+            add(node, 4);
+            Bookmark last = new Bookmark(); // The status may not show a slot yet whose command is answered.
+            node.propose(1L, last).join();
+            Cluster.await(() -> lastSlotIn(backups) >= last.slot());
             keeper.interrupt();
             keeper.join();
         }
