@@ -106,6 +106,10 @@
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-surefire-plugin</artifactId>
+        <configuration>
+          <!-- the simulations of ranges handle their messages; the serial collector leaves the other core to the compiler -->
+          <argLine>@{argLine} -Xmx1g -XX:+UseSerialGC -Dio.netty.leakDetection.level=paranoid --add-reads dev.multipaxos.testkit=com.google.protobuf</argLine>
+        </configuration>
         <executions>
           <execution>
             <!-- those of whole nodes over TCP -->

@@ -63,8 +63,10 @@ class RangeServerTest {
             servers.client.split(table, "m");
             sleepers.put("x", 1L);
             servers.client.merge(table, "m");
-            Servers.await("the emptied group is removed", () -> IntStream.of(1, 2, 3)
-                    .allMatch(id -> servers.get(id).host().groups().size() == 2));
+            Servers.await(
+                    "the emptied group is removed",
+                    () -> IntStream.of(1, 2, 3)
+                            .allMatch(id -> servers.get(id).host().groups().size() == 2));
             sleepers.put("x", 2L);
             assertThat(table.get("x")).contains(2L);
         }
@@ -81,7 +83,12 @@ class RangeServerTest {
                 servers.start(id);
             }
             servers.start(4);
-            Servers.await("host 4 has joined, and takes a range", () -> servers.get(1).move(2, 3, 4).handle((moved, refusal) -> refusal == null).join());
+            Servers.await(
+                    "host 4 has joined, and takes a range",
+                    () -> servers.get(1)
+                            .move(2, 3, 4)
+                            .handle((moved, refusal) -> refusal == null)
+                            .join());
             servers.stop(3);
             servers.get(1).host().retire(3).join();
             transfers.awaitMore();
@@ -174,8 +181,10 @@ class RangeServerTest {
             servers.stop(1, 2, 3);
             servers.start(1, 2, 3);
             servers.client.split(table, "x"); // This needs a server that is past its founding.
-            Servers.await("host 1 knows the new range", () -> servers.get(1).host().names().contains("ranges/3"));
-assertThat(servers.get(1).host().names()).doesNotContain("ranges/1");
+            Servers.await(
+                    "host 1 knows the new range",
+                    () -> servers.get(1).host().names().contains("ranges/3"));
+            assertThat(servers.get(1).host().names()).doesNotContain("ranges/1");
         }
     }
 
