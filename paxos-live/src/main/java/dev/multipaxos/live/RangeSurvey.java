@@ -14,7 +14,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * What the ranges said last. Asking them may take as long as the client's deadline, so a look never waits for it: it
- * only has a thread ask again, one at a time. Without looks nothing is asked. Thread-safe; all state is guarded by this.
+ * only has a thread ask again, one at a time. Without looks nothing is asked. Thread-safe; all state is guarded by
+ * this.
  */
 final class RangeSurvey implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(RangeSurvey.class);

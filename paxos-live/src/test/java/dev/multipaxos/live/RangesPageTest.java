@@ -38,7 +38,10 @@ class RangesPageTest {
         }
     }
 
-    /** {@return ranges on five hosts: the second begins at markup, the third splits, the 700th is silent, the 900th unled} */
+    /**
+     * {@return ranges on five hosts: the second begins at markup, the third splits, the 700th is silent, the 900th
+     * unled}
+     */
     static List<RangeStatus> ranges(int count) {
         return IntStream.range(0, count)
                 .mapToObj(i -> {

@@ -6,8 +6,8 @@ import java.util.List;
 
 /**
  * A clock that knows its error. Transactions and single reads are right with any clock; one with a bound also makes
- * every view hold all that anybody was told before it began. For that a commit waits until its timestamp is surely past,
- * which takes the width of the interval. {@code docs/guide/ranges.md} says what each clock promises.
+ * every view hold all that anybody was told before it began. For that a commit waits until its timestamp is surely
+ * past, which takes the width of the interval. {@code docs/guide/ranges.md} says what each clock promises.
  */
 @FunctionalInterface
 public interface IntervalClock {

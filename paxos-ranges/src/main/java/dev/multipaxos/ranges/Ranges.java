@@ -22,8 +22,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A client of a sorted map that {@link RangeServer}s keep in many groups. Transactions over any of its keys are strictly
- * serializable, whatever the clocks say. {@code docs/guide/ranges.md} has the rest.
+ * A client of a sorted map that {@link RangeServer}s keep in many groups. Transactions over any of its keys are
+ * strictly serializable, whatever the clocks say. {@code docs/guide/ranges.md} has the rest.
  *
  * <p><b>Threads.</b> One client serves any number of threads. Each call waits for its result, and runs the function
  * that it is given on the calling thread. An interrupt ends the call with one of the failures below, and stays set.
@@ -79,8 +79,8 @@ public final class Ranges implements AutoCloseable {
      * @param <K> keys
      * @param <V> values
      * @return the table
-     * @throws IllegalArgumentException if the name is empty, has more than 255 bytes of UTF-8, or has control characters
-     *     or spaces at its ends
+     * @throws IllegalArgumentException if the name is empty, has more than 255 bytes of UTF-8, or has control
+     *     characters or spaces at its ends
      */
     public <K, V> Table<K, V> table(String name, Codec<K> keys, Codec<V> values) {
         return new Table<>(this, name, keys, values);
@@ -201,7 +201,8 @@ public final class Ranges implements AutoCloseable {
      * @param table the key's table
      * @param key the lowest key of the upper range; it need not have a value
      * @param <K> keys
-     * @throws PaxosException.OutcomeUnknown if it takes more than five minutes or the hosts have no room, and may still happen
+     * @throws PaxosException.OutcomeUnknown if it takes more than five minutes or the hosts have no room, and may still
+     *     happen
      */
     public <K> void split(Table<K, ?> table, K key) {
         ByteString border = table.of(this).key(key);
@@ -214,7 +215,8 @@ public final class Ranges implements AutoCloseable {
      * @param table the key's table
      * @param key the lowest key of the upper range
      * @param <K> keys
-     * @throws PaxosException.OutcomeUnknown if it takes more than five minutes or the hosts have no room, and may still happen
+     * @throws PaxosException.OutcomeUnknown if it takes more than five minutes or the hosts have no room, and may still
+     *     happen
      */
     public <K> void merge(Table<K, ?> table, K key) {
         ByteString border = table.of(this).key(key);

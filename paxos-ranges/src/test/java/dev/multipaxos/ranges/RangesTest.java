@@ -28,7 +28,9 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The client as applications use it, with their mistakes. All tests share three servers, and have tables of their own. */
+/**
+ * The client as applications use it, with their mistakes. All tests share three servers, and have tables of their own.
+ */
 @Timeout(300)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @SuppressWarnings("NullAway.Init") // The servers start before all tests.

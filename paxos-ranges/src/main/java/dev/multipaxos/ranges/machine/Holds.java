@@ -46,7 +46,10 @@ final class Holds {
         }
     }
 
-    /** {@return by their starts, the spans that lie within no other} The last one that begins at or below a key ends last. */
+    /**
+     * {@return by their starts, the spans that lie within no other} The last one that begins at or below a key ends
+     * last.
+     */
     private static NavigableMap<ByteString, Span> outermost(List<Span> spans) {
         spans.sort(Comparator.comparing(Span::start, Span.ORDER));
         NavigableMap<ByteString, Span> byStart = new TreeMap<>(Span.ORDER);

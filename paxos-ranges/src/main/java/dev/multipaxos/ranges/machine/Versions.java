@@ -90,7 +90,8 @@ final class Versions {
     }
 
     /**
-     * Removes versions that nobody can see who reads at a timestamp or above, and younger ones while too many are hidden.
+     * Removes versions that nobody can see who reads at a timestamp or above, and younger ones while too many are
+     * hidden.
      *
      * @param clock nothing is removed that can be seen at this timestamp
      * @param keepsDeletions true during a transfer, whose receiver would otherwise keep what was deleted meanwhile

@@ -14,9 +14,9 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads that found a register absent which was absent more than once. Nothing tells which time they saw, only that they do not stand
- * between a write and the deletion after it. To try all choices would take exponential time, so an arrow is drawn only where the
- * others leave no choice. That may miss an anomaly, and never makes one up.
+ * Reads that found a register absent which was absent more than once. Nothing tells which time they saw, only that they
+ * do not stand between a write and the deletion after it. To try all choices would take exponential time, so an arrow
+ * is drawn only where the others leave no choice. That may miss an anomaly, and never makes one up.
  */
 final class Absences {
 
@@ -40,7 +40,10 @@ final class Absences {
         absences.add(new Absence(read, presences));
     }
 
-    /** Tries an order, and looks only at the reads that it does not explain. If the timestamps are right, there are none. */
+    /**
+     * Tries an order, and looks only at the reads that it does not explain. If the timestamps are right, there are
+     * none.
+     */
     void draw(Graph graph) {
         stepsLeft = STEPS_LEAST + PASSES_MAX * graph.size();
         boolean drawn = !absences.isEmpty();
@@ -113,7 +116,10 @@ final class Absences {
         return false;
     }
 
-    /** {@return each node's place in an order that follows the arrows, and else the timestamps; null if there is a circle} */
+    /**
+     * {@return each node's place in an order that follows the arrows, and else the timestamps; null if there is a
+     * circle}
+     */
     private int @Nullable [] places(Graph graph) {
         int[] waitsFor = new int[graph.nodes()];
         for (int node = 0; node < graph.nodes(); node++) {

@@ -29,7 +29,9 @@ public record Anomaly(Kind kind, Order needs, List<Transaction<?, ?>> transactio
         G_SINGLE("G-single, a circle with one missed write"),
         /** A circle in which several missed what the next one wrote: write skew, a long fork. */
         G2("G2, a circle with several missed writes"),
-        /** Of two reads of a list neither begins with the other, or one has a transaction's appends out of their order. */
+        /**
+         * Of two reads of a list neither begins with the other, or one has a transaction's appends out of their order.
+         */
         INCOMPATIBLE_ORDER("incompatible order"),
         /** A read shows an element that nobody appended to that key, or a value that nobody wrote to it. */
         NEVER_WRITTEN("a read of what nobody wrote"),

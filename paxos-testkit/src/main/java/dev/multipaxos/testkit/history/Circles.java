@@ -67,7 +67,10 @@ final class Circles {
         return component == null ? List.of() : new Circles(graph, component, opening, others).shortest();
     }
 
-    /** Unless it wants a single missed write, the first search that gets past its start finds a circle, within the steps. */
+    /**
+     * Unless it wants a single missed write, the first search that gets past its start finds a circle, within the
+     * steps.
+     */
     private List<Arrow> shortest() {
         Deque<Integer> starts = new ArrayDeque<>();
         for (int node = 0; node < graph.nodes() && !graph.isJunction(node); node++) {

@@ -7,7 +7,10 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The check without trust, after Kingsbury and Alvaro's Elle: each key draws its arrows, time draws more, and a circle is wrong. */
+/**
+ * The check without trust, after Kingsbury and Alvaro's Elle: each key draws its arrows, time draws more, and a circle
+ * is wrong.
+ */
 final class Dependencies {
 
     private Dependencies() {}
@@ -53,7 +56,10 @@ final class Dependencies {
         return Circles.find(history, graph, order);
     }
 
-    /** Each end is a junction, which leads to the next end and to those that begin before that: three arrows for a transaction. */
+    /**
+     * Each end is a junction, which leads to the next end and to those that begin before that: three arrows for a
+     * transaction.
+     */
     private static void drawTime(IndexedHistory history, Graph graph, Order order) {
         List<Integer> counting = history.counting();
         Precedence precedence = new Precedence(history, counting, order);

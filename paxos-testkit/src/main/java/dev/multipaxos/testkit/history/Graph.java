@@ -5,8 +5,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who must come before whom. The first nodes are the transactions. The others are <i>junctions</i>: where each of many comes before
- * each of many others, the arrows meet in one, so that they are a sum and not a product.
+ * Who must come before whom. The first nodes are the transactions. The others are <i>junctions</i>: where each of many
+ * comes before each of many others, the arrows meet in one, so that they are a sum and not a product.
  */
 final class Graph {
 
@@ -96,7 +96,10 @@ final class Graph {
         add(junction, to, Cause.ONWARD, (a, b) -> "");
     }
 
-    /** {@return for each node a number that it shares with those on a circle of such arrows with it; null if there is no circle} */
+    /**
+     * {@return for each node a number that it shares with those on a circle of such arrows with it; null if there is no
+     * circle}
+     */
     int @Nullable [] components(Set<Cause> causes) {
         // Tarjan's search, with a stack of its own: a path may be as long as the history.
         int[] found = new int[nodes]; // when, from 1

@@ -16,8 +16,8 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A history of transactions, sorted by key, and which of them count. A transaction is named by its index. It belongs to one check,
- * on the caller's thread.
+ * A history of transactions, sorted by key, and which of them count. A transaction is named by its index. It belongs to
+ * one check, on the caller's thread.
  */
 final class IndexedHistory {
 
@@ -151,7 +151,10 @@ final class IndexedHistory {
         return get(t).status() == Status.UNKNOWN;
     }
 
-    /** {@return whether a write of unknown outcome may have left its key absent, though no value shows that it took effect} */
+    /**
+     * {@return whether a write of unknown outcome may have left its key absent, though no value shows that it took
+     * effect}
+     */
     boolean mayHaveDeleted(Written unknown) {
         return unknown.value == null && unknown.isLast && !counts[unknown.by];
     }

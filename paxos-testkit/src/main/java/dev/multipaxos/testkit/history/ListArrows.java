@@ -11,7 +11,10 @@ import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** The arrows of one list. Its longest read is the order of its appends; what no read shows comes after that, in any order. */
+/**
+ * The arrows of one list. Its longest read is the order of its appends; what no read shows comes after that, in any
+ * order.
+ */
 final class ListArrows {
 
     private final IndexedHistory history;

@@ -5,8 +5,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Who ended before whom began. The committed transactions stand in rows by their end: all in one for real time, else one row for each
- * client. What precedes a transaction is a beginning of its row, so one place says it all.
+ * Who ended before whom began. The committed transactions stand in rows by their end: all in one for real time, else
+ * one row for each client. What precedes a transaction is a beginning of its row, so one place says it all.
  */
 final class Precedence {
 

@@ -12,7 +12,9 @@ import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** The arrows of one register. The timestamps give the order of its writes, and a value tells which of them was read. */
+/**
+ * The arrows of one register. The timestamps give the order of its writes, and a value tells which of them was read.
+ */
 final class RegisterArrows {
 
     private final IndexedHistory history;

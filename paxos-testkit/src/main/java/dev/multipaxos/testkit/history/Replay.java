@@ -117,7 +117,10 @@ final class Replay {
                 b);
     }
 
-    /** A deletion has no value that would show who was read. If several may have been, none is known to have taken effect. */
+    /**
+     * A deletion has no value that would show who was read. If several may have been, none is known to have taken
+     * effect.
+     */
     private boolean findDeleter(int reader, KeyHistory key, Cell cell) {
         if (cell.writer == reader) {
             return false;

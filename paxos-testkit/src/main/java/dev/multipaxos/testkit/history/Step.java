@@ -5,8 +5,8 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A read or a write of a {@link Transaction}. A key is a list or a register, not both; all keys start absent. Only the value of a
- * register may be null; any other null is refused with a {@link NullPointerException}.
+ * A read or a write of a {@link Transaction}. A key is a list or a register, not both; all keys start absent. Only the
+ * value of a register may be null; any other null is refused with a {@link NullPointerException}.
  *
  * @param <K> keys, compared by value
  * @param <V> elements of lists and values of registers, compared by value

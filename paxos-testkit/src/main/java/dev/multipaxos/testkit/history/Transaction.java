@@ -6,8 +6,8 @@ import java.util.Objects;
 import java.util.OptionalLong;
 
 /**
- * One attempt at a transaction, as its client saw it; for the {@link TransactionChecker}. Times are on one scale on which they
- * never fall. A transaction <i>precedes</i> another if it ended at a smaller time than the other began.
+ * One attempt at a transaction, as its client saw it; for the {@link TransactionChecker}. Times are on one scale on
+ * which they never fall. A transaction <i>precedes</i> another if it ended at a smaller time than the other began.
  *
  * @param client who ran it; one client may have several open
  * @param begin when it began: not later than that
@@ -27,7 +27,9 @@ public record Transaction<K, V>(
         COMMITTED,
         /** It took no effect, and never will. What it read is not checked. */
         ABORTED,
-        /** It may take effect at any time after its begin, or never. It counts if one that counts read what it wrote. */
+        /**
+         * It may take effect at any time after its begin, or never. It counts if one that counts read what it wrote.
+         */
         UNKNOWN
     }
 

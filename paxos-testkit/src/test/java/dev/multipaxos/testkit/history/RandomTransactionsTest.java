@@ -17,7 +17,9 @@ import java.util.Random;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-/** The checker of transactions against {@link SerialOrders}, on small histories of a database that is sometimes wrong. */
+/**
+ * The checker of transactions against {@link SerialOrders}, on small histories of a database that is sometimes wrong.
+ */
 class RandomTransactionsTest {
 
     private static final int HISTORIES = Integer.getInteger("histories", 700);

@@ -9,7 +9,9 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.function.BiPredicate;
 
-/** The definition of serializability: every order of every choice of transactions. It shares no code with the checker. */
+/**
+ * The definition of serializability: every order of every choice of transactions. It shares no code with the checker.
+ */
 final class SerialOrders {
 
     private SerialOrders() {}

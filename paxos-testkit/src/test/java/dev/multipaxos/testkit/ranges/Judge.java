@@ -15,7 +15,9 @@ import java.util.Optional;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** Notes what clients are told and what ranges execute, and holds it to the promises of {@code docs/guide/ranges.md}. */
+/**
+ * Notes what clients are told and what ranges execute, and holds it to the promises of {@code docs/guide/ranges.md}.
+ */
 public final class Judge {
 
     private final World world;

@@ -8,7 +8,9 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.IntStream;
 
-/** The keys of a simulation: those with even numbers hold lists that grow, the others registers that are deleted, too. */
+/**
+ * The keys of a simulation: those with even numbers hold lists that grow, the others registers that are deleted, too.
+ */
 final class Values {
 
     static final int KEYS = 6;
