@@ -118,7 +118,7 @@ public final class Caller {
                     }
                     return patience.pause(
                                     () -> "these hosts have no directory of ranges. Start them with RangeServer.on(…);"
-                                            + " the first time all founders must run")
+                                            + " the first time all founders must run, and with TLS each needs RangeServer.Builder.tls")
                             .thenCompose(paused -> callDirectory(request, call, patience));
                 });
     }
