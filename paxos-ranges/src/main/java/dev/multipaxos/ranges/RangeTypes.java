@@ -46,10 +46,11 @@ final class RangeTypes {
 
     Hosting on(PaxosHost host) {
         started = host;
+        int self = host.status().host();
         return new Hosting() {
             @Override
             public List<Led> led() {
-                return Hosting.led(host.status().host(), host.groups());
+                return Hosting.led(self, host.groups());
             }
 
             @Override

@@ -54,10 +54,7 @@ public final class Borders {
     }
 
     private CompletableFuture<Described> describe(Route route) {
-        return caller.read(
-                        route.getRange(),
-                        Groups.Reach.LEADER,
-                        Request.newBuilder().setDescribe(Measure.NOTHING))
+        return caller.describe(route.getRange(), Groups.Reach.LEADER, Measure.NOTHING)
                 .handle((answer, failure) ->
                         new Described(route, failure == null && answer.hasSummary() ? answer.getSummary() : null));
     }

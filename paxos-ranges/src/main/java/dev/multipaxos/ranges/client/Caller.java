@@ -6,6 +6,7 @@ import dev.multipaxos.PaxosException;
 import dev.multipaxos.ranges.RangesException;
 import dev.multipaxos.ranges.proto.RangesProto.Answer;
 import dev.multipaxos.ranges.proto.RangesProto.Interval;
+import dev.multipaxos.ranges.proto.RangesProto.Measure;
 import dev.multipaxos.ranges.proto.RangesProto.Nothing;
 import dev.multipaxos.ranges.proto.RangesProto.Request;
 import dev.multipaxos.ranges.proto.RangesProto.Status;
@@ -80,6 +81,11 @@ public final class Caller {
     /** Asks a query. A range that was removed answers that its keys have moved. */
     public CompletableFuture<Answer> read(int group, Groups.Reach reach, Request.Builder query) {
         return call(group, query.build(), request -> groups.read(group, reach, request));
+    }
+
+    /** Asks a range how it is, and for its middle by a measure. One that was removed answers without a summary. */
+    public CompletableFuture<Answer> describe(int range, Groups.Reach reach, Measure measure) {
+        return read(range, reach, Request.newBuilder().setDescribe(measure));
     }
 
     private CompletableFuture<Answer> call(

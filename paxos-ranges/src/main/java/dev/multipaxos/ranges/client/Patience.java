@@ -27,7 +27,7 @@ public final class Patience {
     }
 
     /** {@return how often it has paused} */
-    public int pauses() {
+    int pauses() {
         return pauses;
     }
 

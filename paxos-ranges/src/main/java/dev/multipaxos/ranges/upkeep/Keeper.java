@@ -72,8 +72,7 @@ final class Keeper {
 
     /** A stale answer would leave the range alone with what it has been given since. */
     private CompletableFuture<Answer> describe() {
-        return caller.read(
-                range, Groups.Reach.LINEARIZABLE, Request.newBuilder().setDescribe(Measure.NOTHING));
+        return caller.describe(range, Groups.Reach.LINEARIZABLE, Measure.NOTHING);
     }
 
     private CompletableFuture<Void> look(Answer answer) {

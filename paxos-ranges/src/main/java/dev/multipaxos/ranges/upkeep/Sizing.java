@@ -131,8 +131,7 @@ final class Sizing {
     }
 
     private CompletableFuture<Summary> describe(int which, Measure measure) {
-        return caller.read(which, Groups.Reach.LEADER, Request.newBuilder().setDescribe(measure))
-                .thenApply(Answer::getSummary);
+        return caller.describe(which, Groups.Reach.LEADER, measure).thenApply(Answer::getSummary);
     }
 
     private Border border(ByteString key) {

@@ -73,10 +73,7 @@ public final class Upkeep {
     }
 
     private CompletableFuture<Void> foundAnew() {
-        return caller.read(
-                        GroupNames.FIRST,
-                        Groups.Reach.LINEARIZABLE,
-                        Request.newBuilder().setDescribe(Measure.NOTHING))
+        return caller.describe(GroupNames.FIRST, Groups.Reach.LINEARIZABLE, Measure.NOTHING)
                 .thenCompose(first -> {
                     if (first.hasSummary()
                             && !Span.of(first.getSummary().getKeys()).equals(Span.ALL)) {
