@@ -48,6 +48,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -104,6 +105,7 @@ class ApplierTest {
     }
 
     @Test
+    @Tag("long")
     void reads_that_are_given_up_while_their_slot_does_not_come_are_forgotten() throws Exception {
         thread.start();
         for (int i = 0; i < 100_000; i++) {
@@ -227,6 +229,7 @@ class ApplierTest {
     }
 
     @Test
+    @Tag("long")
     void the_loop_hears_of_a_snapshot_before_it_sees_its_slot() throws Exception {
         for (int round = 1; round <= 300; round++) {
             SnapshotStore.Id id = elsewhere(10L * round, "elsewhere");

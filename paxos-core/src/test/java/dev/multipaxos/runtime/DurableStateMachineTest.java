@@ -37,6 +37,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.function.Consumer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -197,6 +198,7 @@ class DurableStateMachineTest {
     }
 
     @Test
+    @Tag("long")
     void every_command_takes_effect_once_wherever_crashes_come(@TempDir Path directory) throws IOException {
         for (long seed = 1; seed <= 40; seed++) {
             List<Value> log = log(seed);

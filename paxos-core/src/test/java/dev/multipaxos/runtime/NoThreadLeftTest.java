@@ -10,6 +10,7 @@ import dev.multipaxos.runtime.loop.TimeSource;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -55,6 +56,7 @@ class NoThreadLeftTest {
     }
 
     @Test
+    @Tag("long")
     void a_thread_that_could_not_be_started_is_not_waited_for_without_end() throws InterruptedException {
         NodeThreads threads = new NodeThreads(1, null);
         threads.forCallbacks("callbacks").newThread(() -> {});

@@ -23,6 +23,7 @@ import java.util.SplittableRandom;
 import java.util.TreeMap;
 import javax.crypto.SecretKey;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -266,6 +267,7 @@ class EncryptionTest {
 
     /** A header with keys is larger than what a disk writes in one piece. */
     @Test
+    @Tag("long")
     void power_may_fail_while_a_file_that_is_used_again_gets_its_header() throws Exception {
         int operations = useAgain(new MemoryDisk());
         SplittableRandom random = new SplittableRandom(1);

@@ -13,6 +13,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -31,6 +32,7 @@ class NoncesTest {
 
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3})
+    @Tag("long")
     void no_file_meets_a_nonce_twice(long seed) throws Exception {
         SplittableRandom random = new SplittableRandom(seed);
         List<MemoryDisk> disks = new ArrayList<>(List.of(new MemoryDisk()));

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.multipaxos.spi.DiskSpace.Level;
 import dev.multipaxos.spi.StorageException;
 import dev.multipaxos.storage.Fixture.Stored;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -40,6 +41,7 @@ class SmallVolumeTest {
 
     @ParameterizedTest
     @ValueSource(ints = {60, 63, 66, 75, 90, 120, 160, 200, 400, 640, 800, 2_000})
+    @Tag("long")
     void many_times_as_much_as_the_volume_holds_is_taken_if_the_past_may_go(int tenthsOfSegments)
             throws StorageException {
         long volume = (long) tenthsOfSegments * SEGMENT_BYTES / 10;

@@ -73,6 +73,7 @@ class SnapshotRotTest {
     }
 
     @Test
+    @Tag("long")
     void a_bit_that_is_flipped_anywhere_in_an_encrypted_one() throws Exception {
         keys = new Keys("2025");
         disk.remove(file);

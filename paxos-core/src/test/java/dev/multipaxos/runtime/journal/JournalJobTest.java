@@ -13,6 +13,7 @@ import dev.multipaxos.runtime.loop.TimeSource;
 import dev.multipaxos.spi.StorageException;
 import dev.multipaxos.wire.Confirmed;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Who writes the journal: its thread, or the loop. */
@@ -286,6 +287,7 @@ class JournalJobTest {
     }
 
     @Test
+    @Tag("long")
     void when_nothing_is_written_the_storage_is_told_once_and_then_looks_for_room_now_and_then()
             throws StorageException {
         JournalJob job = job(OnLoop.ALWAYS);

@@ -10,6 +10,7 @@ import dev.multipaxos.wire.WireException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A leader's clock and a log whose slots are executed at once, with the real table of sessions. All clocks are the test's. */
@@ -156,6 +157,7 @@ class StampClockTest {
     }
 
     @Test
+    @Tag("long")
     void after_a_night_asleep_log_time_catches_up_in_minutes_and_no_session_expires() {
         List<Long> open = new ArrayList<>();
         logTime();

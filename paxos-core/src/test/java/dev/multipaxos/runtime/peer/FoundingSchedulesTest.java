@@ -13,6 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -107,6 +108,7 @@ class FoundingSchedulesTest {
     }
 
     @Test
+    @Tag("long")
     void two_storages_of_one_node_never_vote_in_one_cluster_however_often_lists_are_changed() {
         for (long seed = 0; seed < SCHEDULES; seed++) {
             assertThat(goesWrong(seed, false)).as("seed %d", seed).isFalse();
