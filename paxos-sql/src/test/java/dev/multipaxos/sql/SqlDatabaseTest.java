@@ -181,6 +181,7 @@ class SqlDatabaseTest {
 
     @Test
     void a_member_whose_database_is_lost_gets_it_back() throws IOException {
+        trio.awaitFounded();
         trio.stop(3);
         transfer(trio.member(1), 1, 2, 50);
         try (DirectoryStream<Path> files =

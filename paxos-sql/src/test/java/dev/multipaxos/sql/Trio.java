@@ -1,15 +1,20 @@
 package dev.multipaxos.sql;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import dev.multipaxos.Membership;
 import dev.multipaxos.testkit.LocalNetwork;
 import dev.multipaxos.testkit.MemoryStorage;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.locks.LockSupport;
 
 /** Three members in one process, with logs in memory. */
 final class Trio implements AutoCloseable {
     private static final Membership MEMBERS = Membership.of("1=local:1", "2=local:2", "3=local:3");
+    private static final Duration LONG = Duration.ofSeconds(30);
 
     private final LocalNetwork network = new LocalNetwork(1);
     private final List<MemoryStorage> logs = new ArrayList<>();
@@ -37,6 +42,17 @@ final class Trio implements AutoCloseable {
 
     SqlDatabase member(int id) {
         return members.get(id - 1);
+    }
+
+    /** Waits until all may vote: a founder that leaves before is waited for, though commands are executed. */
+    void awaitFounded() {
+        long begunNanos = System.nanoTime();
+        for (SqlDatabase member : members) {
+            while (!member.node().status().membership().awaitedFounders().isEmpty()) {
+                assertThat(System.nanoTime() - begunNanos).as("waited too long").isLessThan(LONG.toNanos());
+                LockSupport.parkNanos(1_000_000);
+            }
+        }
     }
 
     void stop(int id) {

@@ -6,6 +6,7 @@ import dev.multipaxos.Bookmark;
 import dev.multipaxos.Codec;
 import dev.multipaxos.Consistency;
 import dev.multipaxos.Freshness;
+import dev.multipaxos.PaxosNode;
 import dev.multipaxos.transport.netty.PaxosClient;
 import java.io.IOException;
 import java.time.Duration;
@@ -45,6 +46,7 @@ class ReadsOverTcpTest {
         try (Service<Long, Long> service = service()) {
             Bookmark seen = new Bookmark();
             service.client.propose(7L, seen).join();
+            Cluster.awaitFounded(service.nodes.toArray(PaxosNode[]::new));
             for (int stopped = 1; stopped <= 3; stopped++) {
                 service.without(
                         stopped,

@@ -57,9 +57,10 @@ class MembersGuideTest {
         try (PaxosNode<Lockers.Take, String> one = found(1);
                 PaxosNode<Void, Void> witness = witness(FOUNDERS, new MemoryStorage(), network.transport(3))) {
             one.propose(new Lockers.Take(7, "ann", 3_600)).join();
+            Waits.awaitFounded(witness);
             two.close();
             assertThat(one.propose(new Lockers.Take(7, "bob", 60)).join()).isEqualTo("ann");
-            assertThat(witness.status().leader()).isEqualTo(1);
+            Waits.await(() -> witness.status().leader() == 1);
         } finally {
             two.close(); // once more, if it was not reached
         }
@@ -74,6 +75,7 @@ class MembersGuideTest {
                 nodes.add(found(id));
             }
             nodes.get(0).propose(new Lockers.Take(7, "ann", 3_600)).join();
+            nodes.forEach(Waits::awaitFounded);
             nodes.get(2).close();
             nodes.add(join(
                     "lockers-4:4",

@@ -47,6 +47,7 @@ class ZonesGuideTest {
                         .start());
             }
             nodes.get(0).propose(new Lockers.Take(7, "ann", 3_600)).join();
+            nodes.forEach(Waits::awaitFounded);
             nodes.subList(0, 3).forEach(PaxosNode::close);
             PaxosNode<Lockers.Take, String> node = nodes.get(3);
             assertThat(node.propose(new Lockers.Take(7, "bob", 60)).join()).isEqualTo("ann");
