@@ -3,6 +3,7 @@ package dev.multipaxos.testkit;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.multipaxos.Bookmark;
 import dev.multipaxos.Codec;
 import dev.multipaxos.NodeStatus;
 import dev.multipaxos.PaxosException;
@@ -17,9 +18,11 @@ class OperatorTest {
     void it_sees_members_has_snapshots_taken_and_another_one_lead() throws Exception {
         try (Service<Long, Long> service = new Service<>(Cluster.Counter::new, id -> Codec.int64(), Codec.int64());
                 Operator operator = Operator.start(NettyTransport.tcp())) {
-            service.client.propose(7L).join();
+            Bookmark written = new Bookmark();
+            service.client.propose(7L, written).join();
             int leader = service.awaitLeader();
             int follower = leader % 3 + 1;
+            Cluster.await(() -> service.node(follower).status().log().executedSlot() >= written.slot());
 
             long slot = operator.snapshot(" " + service.address(follower) + " ").join();
             NodeStatus seen = operator.status(service.address(follower)).join();

@@ -84,6 +84,7 @@ class SnapshotTransfersTest {
         new MemoryStorage(), new MemoryStorage(), new MemoryStorage(), new MemoryStorage()
     };
     private final PaxosNode<?, ?>[] nodes = new PaxosNode<?, ?>[4];
+    private final Queue<SnapshotTransfer> begun = new ConcurrentLinkedQueue<>();
     private final Queue<SnapshotTransfer> received = new ConcurrentLinkedQueue<>();
     private final LocalNetwork network = new LocalNetwork(1);
     private IntFunction<Transport> transports = network::transport;
@@ -112,6 +113,13 @@ class SnapshotTransfersTest {
                 .retention(retention)
                 .limits(Limits.defaults().withAlpha(4).withRing(8)) // whoever is away is not served from memory
                 .listener(new NodeListener() {
+                    @Override
+                    public void snapshotTransferStarted(SnapshotTransfer transfer) {
+                        if (transfer.to() == id) {
+                            begun.add(transfer);
+                        }
+                    }
+
                     @Override
                     public void snapshotTransferEnded(SnapshotTransfer transfer, boolean whole) {
                         if (whole && transfer.to() == id) {
@@ -162,6 +170,7 @@ class SnapshotTransfersTest {
         PaxosNode<Long, Long> three = start(3);
 
         await(() -> sums[3].sum == 250);
+        await(() -> !received.isEmpty()); // The listener has a thread of its own.
         assertThat(sums[3].restored).isEqualTo(1);
         assertThat(received).hasSize(1);
         assertThat(received.element().bytes()).isGreaterThan(HeavySum.FILLING_BYTES);
@@ -180,7 +189,7 @@ class SnapshotTransfersTest {
         retention = ON_DEMAND.withTransferBytesPerSecond(2 << 20);
         PaxosNode<Long, Long> one = leaveThreeBehind();
         start(3);
-        await(() -> !nodes[3].status().snapshot().transfers().isEmpty());
+        await(() -> !begun.isEmpty());
         PaxosNode<?, ?> two = nodes[2];
         for (int i = 0; i < 100 && sums[3].restored == 0; i++) {
             propose(one, 20);
@@ -189,6 +198,7 @@ class SnapshotTransfersTest {
         }
         long sum = propose(one, 1);
         await(() -> sums[3].sum == sum);
+        await(() -> !received.isEmpty()); // The listener has a thread of its own.
         assertThat(received).as("one was enough").hasSize(1);
     }
 
@@ -229,10 +239,10 @@ class SnapshotTransfersTest {
         int provider = sendInVain();
         PaxosNode<Long, Long> one = (PaxosNode<Long, Long>) nodes[1];
         long sent = nodes[provider].status().snapshot().transfers().get(0).slot();
-        long taken = nodes[provider].status().snapshot().slot();
-        while (nodes[provider].status().snapshot().slot() <= taken) {
-            propose(one, 10);
-        }
+        long sum = propose(one, 10);
+        await(() -> sums[provider].sum == sum);
+        // No command is proposed while it is written, so the journal stays far below what may be held.
+        assertThat(nodes[provider].snapshot().join()).isGreaterThan(sent);
         propose(one, 10);
         assertThat(disks[provider].trimmedUpTo(1)).as("held").isLessThanOrEqualTo(sent);
         while (disks[provider].trimmedUpTo(1) <= sent) {
@@ -247,7 +257,8 @@ class SnapshotTransfersTest {
         int provider = sendInVain();
         PaxosNode<Long, Long> one = (PaxosNode<Long, Long>) nodes[1];
         long sent = nodes[provider].status().snapshot().transfers().get(0).slot();
-        propose(one, 10);
+        long sum = propose(one, 10);
+        await(() -> sums[provider].sum == sum); // The one snapshot that makes room must lie behind that which is sent.
         disks[provider].pretend(new DiskSpace(DiskSpace.Level.LOW, 1_000));
         await(() -> disks[provider].trimmedUpTo(1) > sent);
         returnsInTheEnd(one);
@@ -269,7 +280,7 @@ class SnapshotTransfersTest {
         PaxosNode<Long, Long> one = leaveThreeBehind();
         int leader = one.status().leader();
         start(3);
-        await(() -> !nodes[3].status().snapshot().transfers().isEmpty());
+        await(() -> !begun.isEmpty());
         long during = 0;
         while (sums[3].restored == 0) {
             during = propose(one, 1);
@@ -278,6 +289,7 @@ class SnapshotTransfersTest {
         }
         long sum = propose(one, 1);
         await(() -> sums[3].sum == sum);
+        await(() -> !received.isEmpty()); // The listener has a thread of its own.
         assertThat(received).hasSize(1);
         assertThat(one.status().leader()).as("nobody was missed").isEqualTo(leader);
     }

@@ -388,6 +388,7 @@ class SnapshotTrialTest {
                 .hasMessageContaining("The next start does without");
         start(1, 1, Program.WRITES_NOTHING, little, disks[1]); // by a supervisor: nobody has noticed
         propose(500);
+        await(() -> nodes.get(0).status().snapshot().slot() > 0);
         crashAll(1);
         assertThatThrownBy(() -> start(1, 1, Program.RIGHT, little, disks[1])) // the latest is as bad as the first
                 .hasMessageContaining("The next start does without");

@@ -72,7 +72,7 @@ class WitnessTest {
             cluster.crash(leader);
             int other = 3 - leader;
             assertThat(get(cluster.node(other).propose(2L))).isEqualTo(7);
-            assertThat(witness.status().leader()).isEqualTo(other);
+            Cluster.await(() -> witness.status().leader() == other);
             start(leader);
             assertThat(get(cluster.node(leader).propose(1L))).isEqualTo(8);
         }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.multipaxos.Codec;
+import dev.multipaxos.Consistency;
 import dev.multipaxos.Member;
 import dev.multipaxos.Membership;
 import dev.multipaxos.MembershipChange;
@@ -113,6 +114,9 @@ class ZonesTest {
         for (int id = 4; id <= 5; id++) {
             cluster.crash(id);
             join(new Member(id, "local:" + id, "zone-" + id));
+        }
+        for (int id = 4; id <= 5; id++) { // A leader that has answered one of them has heard of its new zone.
+            get(cluster.node(id).read(Consistency.LINEARIZABLE, () -> 0L));
         }
         assertThat(get(cluster.node(2)
                         .members()
