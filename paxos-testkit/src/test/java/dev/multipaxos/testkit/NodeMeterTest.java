@@ -2,6 +2,7 @@ package dev.multipaxos.testkit;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import dev.multipaxos.Consistency;
 import dev.multipaxos.Limits;
@@ -13,6 +14,7 @@ import dev.multipaxos.storage.FileStorage;
 import java.lang.reflect.Proxy;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -115,17 +117,30 @@ class NodeMeterTest {
             Notes notes = new Notes();
             node.addMeter(notes);
             cluster.disk(1).hold();
-            CompletableFuture<Long> late = node.propose(1L, Duration.ofMillis(200));
+            CompletableFuture<Long> open = node.propose(1L);
             assertThatThrownBy(() -> node.propose(1L).join()).hasCauseInstanceOf(PaxosException.Overloaded.class);
-            assertThatThrownBy(late::join).hasCauseInstanceOf(PaxosException.OutcomeUnknown.class);
+            cluster.disk(1).release();
+            open.join();
+            List<String> expected = new ArrayList<>(List.of("Overloaded", "command"));
+
+            cluster.disk(1).hold();
+            Duration deadline = Duration.ofMillis(200);
+            Throwable late = catchThrowable(node.propose(1L, deadline)::join);
+            // Where the loop is not given the processor for so long, a call ends before it has left.
+            while (late.getCause() instanceof PaxosException.Unavailable && deadline.compareTo(Cluster.LONG) < 0) {
+                expected.add("Unavailable");
+                deadline = deadline.multipliedBy(2);
+                late = catchThrowable(node.propose(1L, deadline)::join);
+            }
+            assertThat(late).hasCauseInstanceOf(PaxosException.OutcomeUnknown.class);
             cluster.disk(1).release();
             assertThatThrownBy(() ->
                             node.read(Consistency.LOCAL, () -> List.of().get(0)).join())
                     .hasCauseInstanceOf(IndexOutOfBoundsException.class);
             node.close();
             assertThatThrownBy(() -> node.propose(1L).join()).hasCauseInstanceOf(PaxosException.NodeStopped.class);
-            assertThat(notes.told)
-                    .containsExactly("Overloaded", "OutcomeUnknown", "ArrayIndexOutOfBoundsException", "NodeStopped");
+            expected.addAll(List.of("OutcomeUnknown", "ArrayIndexOutOfBoundsException", "NodeStopped"));
+            assertThat(notes.told).containsExactlyElementsOf(expected);
         }
     }
 

@@ -2,6 +2,7 @@ package dev.multipaxos.testkit.guide;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import dev.multipaxos.Codec;
 import dev.multipaxos.Consistency;
@@ -75,12 +76,18 @@ class ErrorsTest {
                 .join();
     }
 
+    /** Where the loop is not given the processor for so long, both tries end before they have left, and need longer. */
+    private Throwable failureOfPens(Duration deadline) {
+        Throwable failure = catchThrowable(() -> propose(() -> node.propose("pens", deadline), 2));
+        boolean hasNotLeft = failure.getCause() instanceof PaxosException.Unavailable;
+        return hasNotLeft && deadline.compareTo(LONG) < 0 ? failureOfPens(deadline.multipliedBy(2)) : failure;
+    }
+
     @Test
     void an_order_of_unknown_outcome_is_placed_again_and_has_one_number() {
         assertThat(propose(() -> node.propose("books", LONG), 1)).isEqualTo(1);
         disk.hold();
-        assertThatThrownBy(() -> propose(() -> node.propose("pens", SHORT), 2))
-                .hasCauseInstanceOf(PaxosException.OutcomeUnknown.class);
+        assertThat(failureOfPens(SHORT)).hasCauseInstanceOf(PaxosException.OutcomeUnknown.class);
         disk.release();
         long number = propose(() -> node.propose("pens", Duration.ofSeconds(90)), 3);
         assertThat(number).isEqualTo(2);
