@@ -10,6 +10,7 @@ import dev.multipaxos.testkit.LocalNetwork;
 import java.nio.file.Path;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -41,16 +42,23 @@ class MistakesTest {
         SqlDatabase database = alone(directory).start();
         database.migrate("1", "CREATE TABLE t(id INTEGER PRIMARY KEY)");
         CountDownLatch closed = new CountDownLatch(1);
+        CountDownLatch told = new CountDownLatch(1);
         FutureTask<Long> transaction = new FutureTask<>(() -> database.transact(sql -> {
             sql.update("INSERT INTO t VALUES(1)");
             database.close();
             closed.countDown();
+            told.await(); // Else the failure of the next statement may reach the caller before the end of the node.
             return sql.update("INSERT INTO t VALUES(2)");
         }));
         Thread caller = new Thread(transaction, "caller");
         caller.start();
         closed.await();
-        assertThatThrownBy(transaction::get).hasCauseInstanceOf(PaxosException.NodeStopped.class);
+        try {
+            assertThatThrownBy(() -> transaction.get(1, TimeUnit.MINUTES))
+                    .hasCauseInstanceOf(PaxosException.NodeStopped.class);
+        } finally {
+            told.countDown();
+        }
         database.close();
         try (SqlDatabase again = alone(directory).start()) {
             assertThat(again.query(Consistency.LINEARIZABLE, "SELECT * FROM t")).isEmpty();
