@@ -90,13 +90,13 @@ class BackupTest {
     void a_backup_under_load_becomes_another_cluster_with_other_members_and_limits() throws Exception {
         Path file = place.resolve("backup");
         long before;
-        try (Service<Long, Long> service = service();
+        try (SteadyService<Long, Long> service =
+                        new SteadyService<>(Cluster.Counter::new, id -> Codec.int64(), Codec.int64());
                 Operator operator = Operator.start(NettyTransport.tcp());
                 OutputStream out = Files.newOutputStream(file)) {
             service.client.propose(40L).join();
-            int leader = service.awaitLeader();
             String member = operator.follower(List.of(service.address(1), service.address(2)));
-            assertThat(member).isNotEqualTo(service.address(leader));
+            assertThat(member).isNotEqualTo(service.address(SteadyLeader.LEADER));
             service.client.propose(2L).join();
             before = operator.backUp(member, out);
             service.client.propose(100L).join(); // which is not in it

@@ -31,6 +31,7 @@ import dev.multipaxos.wire.WireException;
 import dev.multipaxos.wire.Wish;
 import dev.multipaxos.wire.WishProgress;
 import java.io.InputStream;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -127,7 +128,7 @@ class ClientServiceTest {
 
     @Test
     void a_client_opens_a_session_and_each_of_its_commands_is_executed_once() throws Exception {
-        try (Cluster cluster = new Cluster(3).startAll()) {
+        try (Cluster cluster = SteadyLeader.start(new Cluster(3))) {
             Client client = new Client(cluster, cluster.awaitLeader());
             long session = client.open();
             client.submit(add(session, 1, 5), add(session, 2, 7));
@@ -177,8 +178,9 @@ class ClientServiceTest {
     /** What has not changed and what nobody can confirm must not look the same. */
     @Test
     void a_member_that_is_cut_off_tells_who_waits_that_it_cannot_answer() throws Exception {
-        try (Cluster cluster = new Cluster(3).startAll()) {
-            cluster.awaitLeader();
+        try (Cluster cluster = new Cluster(3)) {
+            cluster.timing = cluster.timing.withCallDeadline(Duration.ofMillis(500)); // for so long the query waits
+            cluster.startAll().awaitLeader();
             Client client = new Client(cluster, 3);
             cluster.network.cut(3, 1);
             cluster.network.cut(3, 2);
@@ -201,7 +203,7 @@ class ClientServiceTest {
 
     @Test
     void queries_are_answered_by_leader_and_follower() throws Exception {
-        try (Cluster cluster = new Cluster(3).startAll()) {
+        try (Cluster cluster = SteadyLeader.start(new Cluster(3))) {
             cluster.node(cluster.awaitLeader()).propose(9L).join();
             int leader = cluster.awaitLeader();
             for (int node : List.of(leader, cluster.follower(leader))) {
@@ -218,7 +220,7 @@ class ClientServiceTest {
 
     @Test
     void a_follower_names_the_leader_and_the_members() throws Exception {
-        try (Cluster cluster = new Cluster(3).startAll()) {
+        try (Cluster cluster = SteadyLeader.start(new Cluster(3))) {
             int leader = cluster.awaitLeader();
             Client client = new Client(cluster, cluster.follower(leader));
             client.say(new Submit(8, Commands.encode(List.of(add(1, 1, 1)))));
@@ -230,9 +232,13 @@ class ClientServiceTest {
     @Test
     void a_client_is_told_when_its_member_leads_no_more() throws Exception {
         try (Cluster cluster = new Cluster(3).startAll()) {
-            int leader = cluster.awaitLeader();
-            Client client = new Client(cluster, leader);
-            client.open();
+            int leader;
+            Client client;
+            do { // who led a moment ago may refuse
+                leader = cluster.awaitLeader();
+                client = new Client(cluster, leader);
+                client.submit(new Command(Command.Kind.OPEN, -77, 0, 0, Bytes.EMPTY));
+            } while (client.hear(ClientMessage.class) instanceof NotLeader);
             for (int other = 1; other <= 3; other++) {
                 if (other != leader) {
                     cluster.network.cut(leader, other);
@@ -257,7 +263,7 @@ class ClientServiceTest {
 
     @Test
     void a_full_follower_sends_a_client_to_the_leader() throws Exception {
-        try (Cluster cluster = new Cluster(3).startAll()) {
+        try (Cluster cluster = SteadyLeader.start(new Cluster(3))) {
             int leader = cluster.awaitLeader();
             int follower = cluster.follower(leader);
             cluster.disk(follower).pretend(FULL);
@@ -278,12 +284,13 @@ class ClientServiceTest {
             MemoryStorage disk = cluster.disk(1);
             disk.hold();
             Set<Long> unanswered = new HashSet<>();
-            while (cluster.node(1).status().load().pendingCalls()
-                    == 0) { // until the pipeline is full, and some wait behind it
+            // Until the pipeline is full, and some wait behind it. Without pauses they could overflow the mailbox.
+            Cluster.await(() -> {
                 long next = unanswered.size() + 1L;
                 unanswered.add(next);
                 client.say(new Submit(next, Commands.encode(List.of(add(session, next, 1)))));
-            }
+                return cluster.node(1).status().load().pendingCalls() > 0;
+            });
             disk.pretend(FULL);
             disk.release();
             while (!unanswered.isEmpty()) {
@@ -332,7 +339,7 @@ class ClientServiceTest {
 
     @Test
     void a_command_that_cannot_be_decoded_is_refused_and_stops_nobody() throws Exception {
-        try (Cluster cluster = new Cluster(3).startAll()) {
+        try (Cluster cluster = SteadyLeader.start(new Cluster(3))) {
             Client client = new Client(cluster, cluster.awaitLeader());
             long session = client.open();
             Command nonsense = new Command(Command.Kind.APPLY, session, 2, 1, Bytes.utf8("no"));
@@ -426,7 +433,7 @@ class ClientServiceTest {
     /** The answer may have been lost. */
     @Test
     void a_change_that_took_effect_is_not_refused_when_it_is_asked_for_again() throws Exception {
-        try (Cluster cluster = new Cluster(3).startAll()) {
+        try (Cluster cluster = SteadyLeader.start(new Cluster(3))) {
             int dead = cluster.follower(cluster.awaitLeader());
             cluster.crash(dead);
             Wish wish = new Wish(77, 0, Set.of(dead), Set.of(), 0, 0);

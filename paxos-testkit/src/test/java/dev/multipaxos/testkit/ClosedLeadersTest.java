@@ -23,10 +23,7 @@ class ClosedLeadersTest {
     private static final Duration ELECTION = Duration.ofSeconds(20);
 
     private static Cluster cluster() {
-        Cluster cluster = new Cluster(3);
-        cluster.startAll();
-        cluster.awaitLeader();
-        return cluster;
+        return SteadyLeader.start(new Cluster(3));
     }
 
     @Test
@@ -39,7 +36,7 @@ class ClosedLeadersTest {
                     told.add(leader);
                 }
             };
-            cluster.startAll();
+            SteadyLeader.start(cluster);
             int first = cluster.awaitLeader();
             int second = cluster.follower(first);
             int third = 6 - first - second;
@@ -72,6 +69,8 @@ class ClosedLeadersTest {
                     .isInstanceOf(IllegalArgumentException.class);
             int away = cluster.follower(leader);
             cluster.crash(away);
+            Cluster.await(
+                    () -> !cluster.node(leader).status().peers().connected().contains(away));
             assertThatThrownBy(
                             () -> cluster.node(leader).transferLeadership(away).join())
                     .hasMessageContaining("nodes [" + away + "] cannot be reached");

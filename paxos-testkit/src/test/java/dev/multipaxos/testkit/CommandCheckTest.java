@@ -67,10 +67,10 @@ class CommandCheckTest {
             }
             return text;
         });
-        try (Service<String, String> service = new Service<>(Echo::new, id -> waits, Codec.utf8())) {
+        try (SteadyService<String, String> service = new SteadyService<>(Echo::new, id -> waits, Codec.utf8())) {
             assertThat(service.client.propose("first").join()).isEqualTo("first");
             CompletableFuture<String> waiting = service.client.propose("wait");
-            PaxosNode<String, String> leader = service.node(service.awaitLeader());
+            PaxosNode<String, String> leader = service.node(SteadyLeader.LEADER);
             for (int i = 0; i < 200; i++) {
                 assertThat(leader.propose("own " + i).join()).isEqualTo("own " + i);
             }
@@ -111,15 +111,15 @@ class CommandCheckTest {
     @Test
     void a_command_that_the_leader_does_not_know_is_refused_whoever_sent_it_and_stops_nobody() throws IOException {
         AtomicInteger upgraded = new AtomicInteger();
-        try (Service<String, String> service = new Service<>(
+        try (SteadyService<String, String> service = new SteadyService<>(
                 Echo::new, id -> id == 0 ? Codec.utf8() : versioned(() -> id == upgraded.get()), Codec.utf8())) {
             Throwable refused =
                     service.client.propose("new").handle((answer, why) -> why).join();
             assertThat(refused)
                     .isInstanceOf(NotExecuted.class)
-                    .hasMessageContaining("3 bytes cannot be decoded at node " + service.awaitLeader())
+                    .hasMessageContaining("3 bytes cannot be decoded at node " + SteadyLeader.LEADER)
                     .hasMessageContaining("never heard of it");
-            int follower = service.awaitLeader() % 3 + 1;
+            int follower = SteadyLeader.LEADER % 3 + 1;
             upgraded.set(follower);
             Throwable forwarded = service.node(follower)
                     .propose("new")

@@ -118,7 +118,7 @@ class DiskFullTest {
 
     @Test
     void a_follower_whose_disk_is_full_takes_no_values_and_catches_up_when_there_is_room() {
-        try (Cluster cluster = new Cluster(3).startAll()) {
+        try (Cluster cluster = SteadyLeader.start(new Cluster(3))) {
             int leader = cluster.awaitLeader();
             int follower = cluster.follower(leader);
             fill(cluster, follower);
@@ -159,8 +159,8 @@ class DiskFullTest {
             }
             for (int id = 1; id <= 3; id++) {
                 isRefused(cluster.node(id));
-                assertThat(cluster.node(id).status().isLeader()).isFalse();
                 int node = id;
+                Cluster.await(() -> !cluster.node(node).status().isLeader()); // it may try to hand over first
                 assertThat(cluster.node(id)
                                 .read(Consistency.LOCAL, () -> cluster.counter(node).sum)
                                 .join())

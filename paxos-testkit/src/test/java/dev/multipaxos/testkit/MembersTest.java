@@ -3,6 +3,7 @@ package dev.multipaxos.testkit;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.multipaxos.Bookmark;
 import dev.multipaxos.Codec;
 import dev.multipaxos.Consistency;
 import dev.multipaxos.Member;
@@ -13,6 +14,8 @@ import dev.multipaxos.PaxosException;
 import dev.multipaxos.PaxosNode;
 import dev.multipaxos.Retention;
 import dev.multipaxos.spi.DiskSpace;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -52,6 +55,14 @@ class MembersTest {
 
     private static <T> T get(CompletableFuture<T> future) throws Exception {
         return future.get(60, TimeUnit.SECONDS);
+    }
+
+    private static boolean holds(MemoryStorage disk, long slot) {
+        try {
+            return disk.read(1, slot, slot, 1, (group, kind, slotFrom, slotTo, body) -> {}) == slot;
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
     }
 
     @Test
@@ -97,8 +108,13 @@ class MembersTest {
         join(4, "local:1", "local:2", "local:3");
         get(cluster.node(leader).members().add(4).future());
         get(cluster.node(4).propose(1L));
-        get(cluster.node(4).snapshot());
-        get(cluster.node(4).propose(1L));
+        long slot = get(cluster.node(4).snapshot());
+        // A journal says how far the log is chosen only with its next vote, and any member may lag.
+        Cluster.await(() -> cluster.nodes.values().stream()
+                .allMatch(node -> node.status().log().executedSlot() >= slot));
+        Bookmark last = new Bookmark();
+        get(cluster.node(4).propose(1L, last));
+        Cluster.await(() -> cluster.disks.values().stream().allMatch(disk -> holds(disk, last.slot())));
         for (int id = 1; id <= 4; id++) {
             cluster.crash(id);
         }
@@ -114,16 +130,19 @@ class MembersTest {
 
     @Test
     void what_cannot_be_is_said_at_once() throws Exception {
-        cluster.startAll();
-        cluster.awaitLeader();
+        SteadyLeader.start(cluster);
         assertThatThrownBy(() -> get(cluster.node(1).members().remove(9).future()))
                 .hasCauseInstanceOf(PaxosException.NotExecuted.class)
                 .hasMessageContaining("node 9 is no member");
-        MembershipChange missing =
-                cluster.node(1).members().withDeadline(Duration.ofSeconds(2)).add(7);
-        assertThatThrownBy(() -> get(missing.future()))
-                .hasCauseInstanceOf(PaxosException.NotExecuted.class)
-                .hasMessageContaining("node 7 does not answer");
+        // A loop that stands still before the deadline cannot ask, or cannot withdraw, and rightly says something else.
+        Cluster.await(() -> cluster.node(1)
+                .members()
+                .withDeadline(Duration.ofSeconds(2))
+                .add(7)
+                .future()
+                .handle((members, why) -> why instanceof PaxosException.NotExecuted
+                        && String.valueOf(why).contains("node 7 does not answer"))
+                .join());
         MembershipChange cancelled = cluster.node(1).members().add(7);
         cancelled.cancel();
         assertThatThrownBy(() -> get(cancelled.future())).hasMessageContaining("cancelled");
