@@ -1,5 +1,6 @@
 package dev.multipaxos.testkit;
 
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -21,6 +22,7 @@ import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -48,12 +50,41 @@ class CallbacksTest {
     /** Runs code in what is chained to a call that fails. */
     private static <T> CompletableFuture<T> whenFailed(Cluster cluster, Callable<T> code) {
         cluster.disk(1).hold();
-        CompletableFuture<T> result = cluster.node(1).propose(1L, SHORT).handle((answer, failure) -> {
-            assertThat(failure).isInstanceOf(PaxosException.class);
+        return whenTooLate(cluster.node(1), () -> {
             cluster.disk(1).release();
             return call(code);
         });
-        return result;
+    }
+
+    /**
+     * The same for a node whose disk is held. What is chained to a call that has failed already runs on the caller's
+     * thread, so another call is made then.
+     */
+    private static <T> CompletableFuture<T> whenTooLate(PaxosNode<Long, Long> node, Callable<T> code) {
+        Thread caller = Thread.currentThread();
+        return node.propose(1L, SHORT)
+                .handle((answer, failure) -> {
+                    assertThat(failure).isInstanceOf(PaxosException.class);
+                    return Thread.currentThread().equals(caller)
+                            ? whenTooLate(node, code)
+                            : CompletableFuture.completedFuture(call(code));
+                })
+                .thenCompose(result -> result);
+    }
+
+    /**
+     * Runs code that waits for a command in what is chained to an answer. A command whose deadline passes before it
+     * leaves is never executed, so the code is run again then.
+     *
+     * @return why the command that has left failed
+     */
+    private static Throwable failureOnceItLeft(PaxosNode<Long, Long> node, Callable<Throwable> code) {
+        AtomicReference<Throwable> failure = new AtomicReference<>();
+        Cluster.await(() -> {
+            failure.set(whenAnswered(node, code).join());
+            return !(failure.get() instanceof PaxosException.Unavailable);
+        });
+        return requireNonNull(failure.get());
     }
 
     private static boolean await(CountDownLatch latch) {
@@ -103,26 +134,25 @@ class CallbacksTest {
         try (Cluster cluster = new Cluster(1).startAll()) {
             PaxosNode<Long, Long> node = cluster.node(1);
             node.propose(1L).join(); // it has a session: commands leave at once
-            assertThatThrownBy(() -> whenAnswered(
-                                    node,
-                                    () -> CompletableFuture.allOf(node.propose(1L, SHORT))
-                                            .join())
-                            .join())
-                    .hasRootCauseInstanceOf(PaxosException.OutcomeUnknown.class);
-            assertThat(whenAnswered(node, () -> {
-                                CountDownLatch over = new CountDownLatch(1);
-                                node.propose(1L, SHORT).whenComplete((answer, failure) -> over.countDown());
-                                return await(over);
-                            })
-                            .join())
-                    .isTrue();
+            Callable<Throwable> byAllOf = () -> CompletableFuture.allOf(node.propose(1L, SHORT))
+                    .handle((answer, failure) -> requireNonNull(failure.getCause()))
+                    .join();
+            Callable<Throwable> byLatch = () -> {
+                CountDownLatch over = new CountDownLatch(1);
+                CompletableFuture<Long> call = node.propose(1L, SHORT);
+                call.whenComplete((answer, failure) -> over.countDown());
+                await(over);
+                return call.handle((answer, failure) -> failure).join();
+            };
+            assertThat(failureOnceItLeft(node, byAllOf)).isInstanceOf(PaxosException.OutcomeUnknown.class);
+            assertThat(failureOnceItLeft(node, byLatch)).isInstanceOf(PaxosException.OutcomeUnknown.class);
             assertThat(node.propose(1L).join()).isEqualTo(4);
         }
     }
 
     @Test
     void a_node_whose_state_machine_is_held_up_by_a_callback_goes_on_to_lead() {
-        try (Cluster cluster = new Cluster(3).startAll()) {
+        try (Cluster cluster = SteadyLeader.start(new Cluster(3))) {
             int leader = cluster.awaitLeader();
             CountDownLatch go = new CountDownLatch(1);
             CompletableFuture<Boolean> held = whenAnswered(cluster.node(leader), () -> await(go));
@@ -144,7 +174,7 @@ class CallbacksTest {
             CountDownLatch all = new CountDownLatch(20);
             List<CompletableFuture<Long>> second = new ArrayList<>();
             for (int i = 0; i < 20; i++) {
-                second.add(node.propose(1L, SHORT).handle((answer, failure) -> {
+                second.add(whenTooLate(node, () -> {
                     all.countDown();
                     await(all); // each is in its callback
                     return node.propose(1L).join();
@@ -312,7 +342,7 @@ class CallbacksTest {
     private static PaxosNode<Long, Long> start(StateMachine<Long, Long> machine, Path directory) {
         return PaxosNode.builder(machine, Codec.int64(), Codec.int64())
                 .member(1, Membership.of("1=local:1"))
-                .storage(FileStorage.at(directory))
+                .storage(FileStorage.at(directory).withSegmentBytes(1 << 20))
                 .transport(new LocalNetwork(1).transport(1))
                 .start();
     }

@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -43,17 +44,39 @@ class ExpiredSessionsTest {
         }
     }
 
+    /**
+     * Has a command answered. A session may end between its opening and its first command: then the next one is taken,
+     * as the one before may have been executed.
+     *
+     * @return the command that was answered
+     */
+    private static long answered(PaxosClient<Long, Long> client, long first) {
+        AtomicLong command = new AtomicLong(first - 1);
+        Cluster.await(() -> {
+            try {
+                assertThat(client.propose(command.incrementAndGet(), Cluster.LONG)
+                                .join())
+                        .isEqualTo(1);
+                return true;
+            } catch (CompletionException e) {
+                assertThat(e).hasCauseInstanceOf(PaxosException.SessionExpired.class);
+                return false;
+            }
+        });
+        return command.get();
+    }
+
     @Test
     void whoever_was_silent_for_too_long_is_told_and_can_go_on() throws Exception {
         try (HastyService service = new HastyService(new SplittableRandom(1));
                 PaxosClient<Long, Long> silent = service.relays.client();
                 PaxosClient<Long, Long> other = service.relays.client()) {
-            assertThat(silent.propose(1L, Cluster.LONG).join()).isEqualTo(1);
+            long before = answered(silent, 100_000);
             outlast(other);
             assertThatThrownBy(() -> silent.propose(2L, Cluster.LONG).join())
                     .hasCauseInstanceOf(PaxosException.SessionExpired.class);
-            assertThat(silent.propose(3L, Cluster.LONG).join()).isEqualTo(1);
-            assertThat(service.stop(3)).containsEntry(1L, 1L).doesNotContainKey(2L);
+            long after = answered(silent, 200_000);
+            assertThat(service.stop(after)).containsEntry(before, 1L).doesNotContainKey(2L);
         }
     }
 
@@ -93,9 +116,8 @@ class ExpiredSessionsTest {
             for (Caller caller : callers) {
                 caller.endAll();
             }
-            time(clients.get(0)); // opens a session, if there is none
-            assertThat(clients.get(0).propose(-1L, Cluster.LONG).join()).isEqualTo(1);
-            Map<Long, Long> executed = service.stop(-1);
+            long last = answered(clients.get(0), -1_000_000);
+            Map<Long, Long> executed = service.stop(last);
             callers.forEach(caller -> caller.judge(executed));
         } finally {
             clients.forEach(PaxosClient::close);

@@ -12,33 +12,77 @@ import java.lang.ref.WeakReference;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletionException;
 import org.junit.jupiter.api.Test;
 
 /** A disk that was quick, so that the loop waits for it itself, and then answers nothing for a while. */
 class HungDisksTest {
 
-    /** {@return the same storage, which the loop may write, too} */
-    private static DurableStorage forTwoThreads(DurableStorage storage) {
-        return (DurableStorage) Proxy.newProxyInstance(
-                DurableStorage.class.getClassLoader(),
-                new Class<?>[] {DurableStorage.class},
-                (proxy, method, arguments) -> {
-                    if (method.getName().equals("takesTwoThreads")) {
-                        return true;
-                    }
-                    try {
-                        return method.invoke(storage, arguments);
-                    } catch (InvocationTargetException e) {
-                        throw e.getCause();
-                    }
-                });
+    /**
+     * A disk that begins to hang while the loop forces it. Held at any other moment it might catch the journal's
+     * thread, which writes now and then, too.
+     */
+    private static final class Hanging {
+        private final MemoryStorage disk;
+        private volatile boolean isDue;
+        private volatile boolean hasHung;
+
+        // These count the commands of hang(), and are the test thread's.
+        private long answered;
+        private long failed;
+
+        Hanging(MemoryStorage disk) {
+            this.disk = disk;
+        }
+
+        /** {@return the same storage, which the loop may write, too} */
+        DurableStorage storage() {
+            return (DurableStorage) Proxy.newProxyInstance(
+                    DurableStorage.class.getClassLoader(),
+                    new Class<?>[] {DurableStorage.class},
+                    (proxy, method, arguments) -> {
+                        if (method.getName().equals("takesTwoThreads")) {
+                            return true;
+                        }
+                        boolean onLoop = Thread.currentThread().getName().endsWith("-loop");
+                        if (method.getName().equals("sync") && onLoop && isDue && !hasHung) {
+                            disk.hold();
+                            hasHung = true;
+                        }
+                        try {
+                            return method.invoke(disk, arguments);
+                        } catch (InvocationTargetException e) {
+                            throw e.getCause();
+                        }
+                    });
+        }
+
+        /** Proposes until the loop hangs, and a call has failed at its deadline. Mostly that is the first one. */
+        void hang(PaxosNode<Long, Long> node, Duration deadline) {
+            isDue = true;
+            Cluster.await(() -> {
+                try {
+                    node.propose(1L, deadline).join();
+                    answered++;
+                    return false;
+                } catch (CompletionException e) {
+                    assertThat(e).hasCauseInstanceOf(PaxosException.class);
+                    failed++;
+                    return hasHung;
+                }
+            });
+        }
     }
 
     @Test
     void a_leader_whose_disk_hangs_is_replaced_and_its_calls_end_in_time_and_it_comes_back() {
         try (Cluster cluster = new Cluster(3)) {
+            List<Hanging> disks = new ArrayList<>();
             for (int id = 1; id <= 3; id++) {
-                cluster.start(id, forTwoThreads(cluster.disk(id)));
+                disks.add(new Hanging(cluster.disk(id)));
+                cluster.start(id, disks.get(id - 1).storage());
             }
             Cluster.awaitFounded(cluster.node(1), cluster.node(2), cluster.node(3));
             int leader = cluster.awaitLeader();
@@ -47,19 +91,19 @@ class HungDisksTest {
                 hung.propose(1L).join();
             }
 
-            cluster.disk(leader).hold();
-            assertThatThrownBy(() -> hung.propose(1L, Duration.ofMillis(200)).join())
-                    .hasCauseInstanceOf(PaxosException.class);
+            Hanging disk = disks.get(leader - 1);
+            disk.hang(hung, Duration.ofMillis(200));
+            long certain = 100 + disk.answered;
             assertThat(hung.status().node()).isEqualTo(leader);
             PaxosNode<Long, Long> other = cluster.node(cluster.follower(leader));
-            assertThat(other.propose(1L).join()).isBetween(101L, 102L);
+            assertThat(other.propose(1L).join()).isBetween(certain + 1, certain + 1 + disk.failed);
             assertThatThrownBy(() -> hung.read(Consistency.LINEARIZABLE, () -> 1, Duration.ofMillis(200))
                             .join())
                     .hasCauseInstanceOf(PaxosException.class);
 
             cluster.disk(leader).release();
             long sum = hung.propose(1L).join();
-            assertThat(sum).isBetween(102L, 103L);
+            assertThat(sum).isBetween(certain + 2, certain + 2 + disk.failed);
             assertThat(hung.read(Consistency.LINEARIZABLE, () -> cluster.counter(leader).sum)
                             .join())
                     .isEqualTo(sum);
@@ -73,7 +117,7 @@ class HungDisksTest {
             int leader = cluster.awaitLeader();
             PaxosNode<Long, Long> hung = cluster.node(leader);
             hung.propose(1L).join();
-            assertThat(hung.status().health().isReady()).isTrue();
+            Cluster.await(() -> hung.status().health().isReady());
             cluster.disk(leader).hold();
             hung.propose(1L).join(); // the others are enough
             Cluster.await(() -> {
@@ -94,11 +138,10 @@ class HungDisksTest {
     void a_call_that_has_ended_is_let_go_while_the_loop_still_waits_for_the_disk() {
         try (Cluster cluster = new Cluster(1)) {
             cluster.forceOnLoop = true;
-            PaxosNode<Long, Long> node = cluster.start(1);
+            Hanging disk = new Hanging(cluster.disk(1));
+            PaxosNode<Long, Long> node = cluster.start(1, disk.storage());
             node.propose(1L).join();
-            cluster.disk(1).hold();
-            assertThatThrownBy(() -> node.propose(1L, Duration.ofMillis(100)).join())
-                    .hasCauseInstanceOf(PaxosException.class);
+            disk.hang(node, Duration.ofMillis(100));
             WeakReference<Object> asked = askInVain(node);
             Cluster.await(() -> {
                 System.gc();
