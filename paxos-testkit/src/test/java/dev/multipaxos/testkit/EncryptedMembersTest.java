@@ -1,6 +1,7 @@
 package dev.multipaxos.testkit;
 
 import static dev.multipaxos.testkit.Cluster.await;
+import static dev.multipaxos.testkit.Cluster.awaitFounded;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -44,6 +45,7 @@ class EncryptedMembersTest extends SummingNodes {
         start(1, 3, SMALL, encrypted(1));
         start(2, 3, SMALL, encrypted(2));
         start(3, 3, SMALL, plain(3));
+        awaitFounded(node(1), node(2), node(3));
         add(1, 1);
         nodes[2].close();
         add(1, 150);

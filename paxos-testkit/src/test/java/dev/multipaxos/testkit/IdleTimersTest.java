@@ -19,6 +19,7 @@ import java.util.TreeMap;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -139,10 +140,14 @@ class IdleTimersTest {
     @Test
     void a_timer_rings_under_the_next_leader() throws Exception {
         startAll();
+        Cluster.awaitFounded(node(1), node(2), node(3));
         node(1).propose(1_000L, LONG).join();
-        Cluster.await(() -> node(1).status().leader() != 0);
-        int leader = node(1).status().leader();
-        requireNonNull(nodes.remove(leader)).close();
+        AtomicInteger leader = new AtomicInteger();
+        Cluster.await(() -> {
+            leader.set(node(1).status().leader());
+            return leader.get() != 0;
+        });
+        requireNonNull(nodes.remove(leader.get())).close();
         long deadline = next().deadline();
         while (rang.size() > 0) {
             assertThat(next().deadline()).isEqualTo(deadline);

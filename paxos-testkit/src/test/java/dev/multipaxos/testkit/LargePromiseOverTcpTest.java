@@ -143,6 +143,7 @@ class LargePromiseOverTcpTest {
                     .transport(NettyTransport.tcp())
                     .start();
         }
+        Cluster.awaitFounded(nodes[1], nodes[2], nodes[3]); // a founder whose disk is held before that never votes
     }
 
     /** Has the leader send so many values that all members hold. {@return whether it led all the time} */
