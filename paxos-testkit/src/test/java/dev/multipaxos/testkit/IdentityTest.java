@@ -186,7 +186,7 @@ class IdentityTest {
     // ---- an old copy
 
     private FileStorage directory(String name) {
-        return FileStorage.at(place.resolve(name));
+        return FileStorage.at(place.resolve(name)).withSegmentBytes(1 << 20);
     }
 
     /** Three nodes, the third over a directory, that have executed a command. */
