@@ -107,8 +107,9 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
-          <!-- the simulations of ranges handle their messages; the serial collector leaves the other core to the compiler -->
-          <argLine>@{argLine} -Xmx1g -XX:+UseSerialGC -Dio.netty.leakDetection.level=paranoid --add-reads dev.multipaxos.testkit=com.google.protobuf</argLine>
+          <!-- One computes while the other waits; each has ports of its own. The simulations of ranges handle their messages. -->
+          <forkCount>2</forkCount>
+          <argLine>@{argLine} -Xmx1g -XX:+UseSerialGC -Dio.netty.leakDetection.level=paranoid -Dfork=${surefire.forkNumber} --add-reads dev.multipaxos.testkit=com.google.protobuf</argLine>
         </configuration>
         <executions>
           <execution>

@@ -85,6 +85,12 @@ final class Servers implements AutoCloseable {
             }
             running.put(id, settings.apply(host).start());
         }
+        // A founder follows no leader before the others know its storage, so none of them may leave until then.
+        if (ids.length >= 3) {
+            for (int id : ids) {
+                await("a leader of the catalog", () -> get(id).host().status().catalogLeader() != 0);
+            }
+        }
     }
 
     void stop(int... ids) {

@@ -35,7 +35,7 @@ class AuthorizerTest {
 
     @BeforeEach
     void choose() throws IOException {
-        int[] ports = Service.freePorts(2);
+        int[] ports = Ports.free(2);
         addresses[0] = "127.0.0.1:" + ports[0];
         addresses[1] = "127.0.0.1:" + ports[1];
     }

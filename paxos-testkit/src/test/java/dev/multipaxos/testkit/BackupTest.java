@@ -61,7 +61,7 @@ class BackupTest {
     }
 
     private static Membership members(int count) throws IOException {
-        int[] ports = Service.freePorts(count);
+        int[] ports = Ports.free(count);
         String[] members = new String[count];
         for (int i = 0; i < count; i++) {
             members[i] = i + 1 + "=127.0.0.1:" + ports[i];
@@ -90,8 +90,8 @@ class BackupTest {
     void a_backup_under_load_becomes_another_cluster_with_other_members_and_limits() throws Exception {
         Path file = place.resolve("backup");
         long before;
-        try (SteadyService<Long, Long> service =
-                        new SteadyService<>(Cluster.Counter::new, id -> Codec.int64(), Codec.int64());
+        try (Service<Long, Long> service =
+                        Service.steady(Cluster.Counter::new, id -> Codec.int64(), Codec.int64());
                 Operator operator = Operator.start(NettyTransport.tcp());
                 OutputStream out = Files.newOutputStream(file)) {
             service.client.propose(40L).join();

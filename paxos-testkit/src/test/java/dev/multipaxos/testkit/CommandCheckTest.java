@@ -67,7 +67,7 @@ class CommandCheckTest {
             }
             return text;
         });
-        try (SteadyService<String, String> service = new SteadyService<>(Echo::new, id -> waits, Codec.utf8())) {
+        try (Service<String, String> service = Service.steady(Echo::new, id -> waits, Codec.utf8())) {
             assertThat(service.client.propose("first").join()).isEqualTo("first");
             CompletableFuture<String> waiting = service.client.propose("wait");
             PaxosNode<String, String> leader = service.node(SteadyLeader.LEADER);
@@ -111,7 +111,7 @@ class CommandCheckTest {
     @Test
     void a_command_that_the_leader_does_not_know_is_refused_whoever_sent_it_and_stops_nobody() throws IOException {
         AtomicInteger upgraded = new AtomicInteger();
-        try (SteadyService<String, String> service = new SteadyService<>(
+        try (Service<String, String> service = Service.steady(
                 Echo::new, id -> id == 0 ? Codec.utf8() : versioned(() -> id == upgraded.get()), Codec.utf8())) {
             Throwable refused =
                     service.client.propose("new").handle((answer, why) -> why).join();

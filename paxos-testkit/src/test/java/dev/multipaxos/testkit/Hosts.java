@@ -34,6 +34,8 @@ final class Hosts implements AutoCloseable {
             GroupType.of("counter", name -> new Counter(), Codec.int64(), Codec.int64());
     static final int SEGMENT_BYTES = 128 << 10;
 
+    private static final int FOUNDERS = 3;
+
     UnaryOperator<PaxosHost.Builder> settings = UnaryOperator.identity();
 
     private final Path directory;
@@ -43,7 +45,7 @@ final class Hosts implements AutoCloseable {
     Hosts(Path directory) {
         this.directory = directory;
         try {
-            this.ports = Service.freePorts(5);
+            this.ports = Ports.free(5);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -69,7 +71,7 @@ final class Hosts implements AutoCloseable {
                 .retention(Retention.defaults()
                         .withSnapshotEveryBytes(SEGMENT_BYTES)
                         .withKeepBytes(0));
-        return id <= 3
+        return id <= FOUNDERS
                 ? builder.member(id, founders())
                 : builder.join(new Member(id, address(id)), address(1), address(2), address(3));
     }
@@ -77,6 +79,10 @@ final class Hosts implements AutoCloseable {
     void start(int... ids) {
         for (int id : ids) {
             running.put(id, settings.apply(builder(id).types(COUNTER)).start());
+        }
+        // A founder follows no leader before the others know its storage, so none of them may leave until then.
+        if (ids.length >= FOUNDERS) {
+            Cluster.await(() -> IntStream.of(ids).allMatch(id -> get(id).status().catalogLeader() != 0));
         }
     }
 

@@ -39,7 +39,7 @@ class JoiningOverTcpTest {
 
     @BeforeEach
     void choose() throws IOException {
-        int[] ports = Service.freePorts(6);
+        int[] ports = Ports.free(6);
         before = new String[] {"127.0.0.1:" + ports[0], "127.0.0.1:" + ports[1], "127.0.0.1:" + ports[2]};
         after = new String[] {"127.0.0.1:" + ports[3], "127.0.0.1:" + ports[4], "127.0.0.1:" + ports[5]};
     }

@@ -11,7 +11,6 @@ import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.transport.netty.NettyTransport;
 import java.io.IOException;
 import java.io.InputStream;
-import java.net.ServerSocket;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
@@ -126,15 +125,9 @@ class LargePromiseOverTcpTest {
     }
 
     private void startAll() throws IOException {
-        Membership members;
-        try (ServerSocket a = new ServerSocket(0);
-                ServerSocket b = new ServerSocket(0);
-                ServerSocket c = new ServerSocket(0)) {
-            members = Membership.of(
-                    "1=127.0.0.1:" + a.getLocalPort(),
-                    "2=127.0.0.1:" + b.getLocalPort(),
-                    "3=127.0.0.1:" + c.getLocalPort());
-        }
+        int[] ports = Ports.free(3);
+        Membership members =
+                Membership.of("1=127.0.0.1:" + ports[0], "2=127.0.0.1:" + ports[1], "3=127.0.0.1:" + ports[2]);
         for (int id = 1; id <= 3; id++) {
             disks[id] = new MemoryStorage();
             nodes[id] = PaxosNode.builder(new Nothing(), Codec.bytes(), Codec.bytes())

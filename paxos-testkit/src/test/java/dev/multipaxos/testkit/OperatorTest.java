@@ -16,7 +16,7 @@ class OperatorTest {
 
     @Test
     void it_sees_members_has_snapshots_taken_and_another_one_lead() throws Exception {
-        try (Service<Long, Long> service = new Service<>(Cluster.Counter::new, id -> Codec.int64(), Codec.int64());
+        try (Service<Long, Long> service = Service.steady(Cluster.Counter::new, id -> Codec.int64(), Codec.int64());
                 Operator operator = Operator.start(NettyTransport.tcp())) {
             Bookmark written = new Bookmark();
             service.client.propose(7L, written).join();
@@ -47,7 +47,7 @@ class OperatorTest {
     @Test
     void a_member_that_is_not_there_is_named() throws Exception {
         try (Operator operator = Operator.start(NettyTransport.tcp())) {
-            String nobody = "127.0.0.1:" + Service.freePorts(1)[0];
+            String nobody = "127.0.0.1:" + Ports.free(1)[0];
             assertThatThrownBy(() -> operator.status(nobody).join())
                     .hasRootCauseInstanceOf(PaxosException.Unavailable.class)
                     .hasMessageContaining(nobody);

@@ -46,7 +46,6 @@ class ReadsOverTcpTest {
         try (Service<Long, Long> service = service()) {
             Bookmark seen = new Bookmark();
             service.client.propose(7L, seen).join();
-            Cluster.awaitFounded(service.nodes.toArray(PaxosNode[]::new));
             for (int stopped = 1; stopped <= 3; stopped++) {
                 service.without(
                         stopped,

@@ -21,7 +21,7 @@ final class Relays implements AutoCloseable {
 
     Relays(SplittableRandom random) throws IOException {
         this.random = random;
-        int[] free = Service.freePorts(2 * SIZE);
+        int[] free = Ports.free(2 * SIZE);
         for (int i = 0; i < SIZE; i++) {
             relays.add(new FaultyRelay(free[SIZE + i], free[i], random.nextLong()));
             ports.add("127.0.0.1:" + free[i]);

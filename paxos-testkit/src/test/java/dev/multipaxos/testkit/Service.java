@@ -4,10 +4,10 @@ import dev.multipaxos.Codec;
 import dev.multipaxos.Membership;
 import dev.multipaxos.PaxosNode;
 import dev.multipaxos.StateMachine;
+import dev.multipaxos.Timing;
 import dev.multipaxos.transport.netty.NettyTransport;
 import dev.multipaxos.transport.netty.PaxosClient;
 import java.io.IOException;
-import java.net.ServerSocket;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -21,6 +21,8 @@ import java.util.function.Supplier;
  * @param <R> their answers
  */
 final class Service<C, R> implements AutoCloseable {
+
+    private static final Timing TIMING = Timing.defaults();
 
     final List<PaxosNode<C, R>> nodes = new ArrayList<>();
     final PaxosClient<C, R> client;
@@ -39,28 +41,30 @@ final class Service<C, R> implements AutoCloseable {
      */
     Service(Supplier<StateMachine<C, R>> machines, IntFunction<Codec<C>> commands, Codec<R> answers)
             throws IOException {
+        this(machines, commands, answers, false);
+    }
+
+    /** {@return the same with a {@link SteadyLeader}} */
+    static <C, R> Service<C, R> steady(
+            Supplier<StateMachine<C, R>> machines, IntFunction<Codec<C>> commands, Codec<R> answers)
+            throws IOException {
+        return new Service<>(machines, commands, answers, true);
+    }
+
+    private Service(
+            Supplier<StateMachine<C, R>> machines, IntFunction<Codec<C>> commands, Codec<R> answers, boolean isSteady)
+            throws IOException {
         this.machines = machines;
         this.commands = commands;
         this.answers = answers;
-        int[] ports = freePorts(addresses.length);
+        int[] ports = Ports.free(addresses.length);
         Arrays.setAll(addresses, i -> "127.0.0.1:" + ports[i]);
-        startAll();
-        client = newClient();
-    }
-
-    /** {@return ports that were free just now, all different} */
-    static int[] freePorts(int count) throws IOException {
-        List<ServerSocket> sockets = new ArrayList<>();
-        try {
-            while (sockets.size() < count) {
-                sockets.add(new ServerSocket(0));
-            }
-            return sockets.stream().mapToInt(ServerSocket::getLocalPort).toArray();
-        } finally {
-            for (ServerSocket socket : sockets) {
-                socket.close();
-            }
+        if (isSteady) {
+            nodes.addAll(SteadyLeader.start(TIMING, this::started));
+        } else {
+            startAll();
         }
+        client = newClient();
     }
 
     /** {@return another client, which the caller closes} */
@@ -72,15 +76,17 @@ final class Service<C, R> implements AutoCloseable {
 
     private void startAll() {
         for (int id = 1; id <= 3; id++) {
-            nodes.add(started(id));
+            nodes.add(started(id, TIMING));
         }
+        Cluster.awaitFounded(node(1), node(2), node(3));
     }
 
-    private PaxosNode<C, R> started(int id) {
+    private PaxosNode<C, R> started(int id, Timing timing) {
         return PaxosNode.builder(machines.get(), commands.apply(id), answers)
                 .member(id, Membership.of("1=" + addresses[0], "2=" + addresses[1], "3=" + addresses[2]))
                 .storage(disks.get(id - 1))
                 .transport(NettyTransport.tcp())
+                .timing(timing)
                 .start();
     }
 
@@ -88,7 +94,7 @@ final class Service<C, R> implements AutoCloseable {
     void without(int id, Runnable what) {
         node(id).close();
         what.run();
-        nodes.set(id - 1, started(id));
+        nodes.set(id - 1, started(id, TIMING));
     }
 
     /** Stops all members, then starts them with what their disks hold. */

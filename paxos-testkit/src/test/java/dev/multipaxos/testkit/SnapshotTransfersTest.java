@@ -24,7 +24,6 @@ import java.io.DataOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.lang.reflect.Proxy;
-import java.net.ServerSocket;
 import java.time.Duration;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -266,14 +265,8 @@ class SnapshotTransfersTest {
 
     @Test
     void commands_and_reads_go_on_over_tcp_while_a_snapshot_is_on_its_way() throws IOException {
-        try (ServerSocket a = new ServerSocket(0);
-                ServerSocket b = new ServerSocket(0);
-                ServerSocket c = new ServerSocket(0)) {
-            members = Membership.of(
-                    "1=127.0.0.1:" + a.getLocalPort(),
-                    "2=127.0.0.1:" + b.getLocalPort(),
-                    "3=127.0.0.1:" + c.getLocalPort());
-        }
+        int[] ports = Ports.free(3);
+        members = Membership.of("1=127.0.0.1:" + ports[0], "2=127.0.0.1:" + ports[1], "3=127.0.0.1:" + ports[2]);
         transports = id -> NettyTransport.tcp();
         timing = Timing.defaults().withElection(Duration.ofSeconds(1)); // a slow machine is no dead leader
         retention = ON_DEMAND.withTransferBytesPerSecond(512 << 10); // for as long as several elections

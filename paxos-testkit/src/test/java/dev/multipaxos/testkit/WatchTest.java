@@ -85,7 +85,6 @@ class WatchTest {
             long query = 0;
             Watch watch = client.watch(query, answer -> page.add(answer));
             awaitLast(1);
-            Cluster.awaitFounded(service.nodes.toArray(PaxosNode[]::new));
             long sum = 1;
             for (int stopped = 1; stopped <= 3; stopped++) {
                 long next = ++sum;

@@ -9,11 +9,10 @@ import dev.multipaxos.PaxosNode;
 import dev.multipaxos.spi.Transport;
 import dev.multipaxos.testkit.LocalNetwork;
 import dev.multipaxos.testkit.MemoryStorage;
+import dev.multipaxos.testkit.Ports;
 import dev.multipaxos.transport.netty.NettyTransport;
 import dev.multipaxos.transport.netty.PaxosClient;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
@@ -54,10 +53,7 @@ class UpgradingTest {
 
     @Test
     void a_client_that_asks_is_told_the_version_though_nobody_else_says_anything() throws IOException {
-        String address;
-        try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            address = "127.0.0.1:" + free.getLocalPort();
-        }
+        String address = "127.0.0.1:" + Ports.free(1)[0];
         MemoryStorage storage = new MemoryStorage();
         try (PaxosClient<Stock.Command, Long> client = PaxosClient.builder(Stock.COMMANDS, Codec.int64())
                 .servers(address)

@@ -11,6 +11,7 @@ import dev.multipaxos.PaxosNode;
 import dev.multipaxos.Snapshot;
 import dev.multipaxos.StateMachine;
 import dev.multipaxos.testkit.MemoryStorage;
+import dev.multipaxos.testkit.Ports;
 import dev.multipaxos.transport.netty.NettyTransport;
 import dev.multipaxos.transport.netty.PaxosClient;
 import dev.multipaxos.transport.netty.Tls;
@@ -18,7 +19,6 @@ import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
-import java.net.ServerSocket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -56,9 +56,7 @@ class TlsPageTest {
             }
         }
         for (int i = 0; i < addresses.length; i++) {
-            try (ServerSocket free = new ServerSocket(0)) {
-                addresses[i] = "127.0.0.1:" + free.getLocalPort();
-            }
+            addresses[i] = "127.0.0.1:" + Ports.free(1)[0];
         }
     }
 
