@@ -40,7 +40,10 @@ public final class NodeStatus extends FlatNodeStatus {
          */
         long knownUpTo();
 
-        /** {@return the last slot that its state machine has executed} */
+        /**
+         * {@return the last slot that its state machine has executed} A slot counts as soon as this node has answered a
+         * command in it.
+         */
         long executedSlot();
 
         /** {@return the end of the prefix that it keeps in memory no more, a slot} */

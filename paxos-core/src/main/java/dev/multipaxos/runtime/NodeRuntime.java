@@ -348,7 +348,7 @@ public final class NodeRuntime<C, R> {
         Ending why = ending.get();
         NodeIdentity identity = assembly.identity();
         Snapshots.View snapshot = assembly.loop().snapshots().view();
-        long executed = assembly.apply().executedUpTo();
+        long executed = assembly.apply().shownUpTo();
         Register members = assembly.execution().members().now();
         long chosen = Math.max(view.chosenUpTo(), executed); // the view is of the last tick
         return NodeStatus.builder()

@@ -131,7 +131,7 @@ final class Operations implements OperatorDesk {
         one.enter(1, 0);
         SnapshotCall call = new SnapshotCall(node, one);
         snapshot = call.future();
-        snapshotReaches = parts.apply().executedUpTo();
+        snapshotReaches = parts.apply().shownUpTo();
         parts.snapshots().ask(call);
     }
 

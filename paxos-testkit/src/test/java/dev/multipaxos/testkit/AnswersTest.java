@@ -1,8 +1,10 @@
 package dev.multipaxos.testkit;
 
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.multipaxos.Bookmark;
 import dev.multipaxos.Codec;
 import dev.multipaxos.PaxosException.OutcomeUnknown;
 import dev.multipaxos.PaxosNode;
@@ -17,6 +19,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -181,6 +185,24 @@ class AnswersTest {
             service.restartAll();
             assertThat(service.node(3).propose("ape").join()).isEqualTo(Bytes.utf8("ant"));
             assertThat(service.client.propose("boa").join()).isEqualTo(Bytes.utf8("bee"));
+        }
+    }
+
+    /** An answer is decoded before its slot has ended, which is the earliest that a caller can know of it. */
+    @Test
+    void the_status_shows_a_slot_as_soon_as_a_command_in_it_is_answered() throws IOException {
+        AtomicReference<LongSupplier> status = new AtomicReference<>(() -> 0);
+        Codec<String> shown = Codec.of(
+                text -> new byte[1],
+                bytes -> Long.toString(requireNonNull(status.get()).getAsLong()));
+        try (Service<String, String> service = service(before -> "", shown)) {
+            PaxosNode<String, String> node = service.node(1);
+            status.set(() -> node.status().log().executedSlot());
+            Bookmark answered = new Bookmark();
+
+            long executed = Long.parseLong(node.propose("ant", answered).join());
+
+            assertThat(executed).isEqualTo(answered.slot());
         }
     }
 

@@ -35,4 +35,9 @@ public record CallOutcomes(ProposalOutcomes proposals, ClientOutcomes clients) i
     public void flush() {
         clients.flush();
     }
+
+    @Override
+    public long answeredUpTo() {
+        return Math.max(proposals.answeredUpTo(), clients.answeredUpTo());
+    }
 }

@@ -39,9 +39,10 @@ public final class ClientOutcomes {
     private final List<Connection> unflushed = new ArrayList<>();
     private final ArrayDeque<ResultsWriter> spares = new ArrayDeque<>();
 
-    // Commands of one session come in runs: the last look-up is the next one's answer.
     private long slot; // that is executed
+    private volatile long answeredUpTo;
 
+    // Commands of one session come in runs: the last look-up is the next one's answer.
     private long lastSession;
     private @Nullable Connection lastConnection;
 
@@ -85,6 +86,10 @@ public final class ClientOutcomes {
 
     void executes(long next) {
         slot = next;
+    }
+
+    long answeredUpTo() {
+        return answeredUpTo;
     }
 
     void ended(CommandReader command, Status status, Bytes answer) {
@@ -149,6 +154,7 @@ public final class ClientOutcomes {
             return;
         }
         results.slot(slot);
+        answeredUpTo = slot;
         reply(mailbox, new ClientReply(connection.id, results.head(), results.body()));
         connection.results = null;
         connection.bytes = 0;

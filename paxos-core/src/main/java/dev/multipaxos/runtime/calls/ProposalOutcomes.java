@@ -36,6 +36,7 @@ public final class ProposalOutcomes {
     private final ClientSession<ProposeCall<?>> session;
     private final Mailbox<? extends CallEvents> mailbox;
     private long slot; // that is executed
+    private volatile long answeredUpTo;
 
     /**
      * Begins.
@@ -50,6 +51,10 @@ public final class ProposalOutcomes {
 
     void executes(long next) {
         slot = next;
+    }
+
+    long answeredUpTo() {
+        return answeredUpTo;
     }
 
     /**
@@ -81,6 +86,9 @@ public final class ProposalOutcomes {
         if (command.kind() == Command.Kind.APPLY) {
             ProposeCall<?> call = session.find(command.sequence());
             if (call != null && call.session() == own && session.take(call)) {
+                if (answeredUpTo != slot) {
+                    answeredUpTo = slot;
+                }
                 call.seen(slot);
                 end(call, status, answer);
             }

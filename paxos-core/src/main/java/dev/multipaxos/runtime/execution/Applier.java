@@ -314,6 +314,14 @@ public final class Applier implements Job {
         return executed;
     }
 
+    /**
+     * {@return the same, or the slot that is being executed if a caller knows it already; any thread} Nobody who has an
+     * answer must be shown an earlier slot.
+     */
+    public long shownUpTo() {
+        return Math.max(executed, awaiting.answeredUpTo());
+    }
+
     /** Ends the thread after what it is executing; what waits is left. Any thread. */
     public void finish() {
         stopping = true;

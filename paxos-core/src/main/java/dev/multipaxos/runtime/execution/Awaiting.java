@@ -11,4 +11,7 @@ public interface Awaiting extends Outcomes {
 
     /** Nothing more comes for the moment: what was gathered is to leave. */
     void flush();
+
+    /** {@return the last slot of which somebody has been told an outcome; any thread} */
+    long answeredUpTo();
 }

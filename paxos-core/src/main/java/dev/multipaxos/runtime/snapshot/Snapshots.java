@@ -218,7 +218,7 @@ public final class Snapshots {
         served.addAll(asked);
         asked.clear();
         if (isPartial && trial.isOn()) { // the log has everything, and this state may not
-            served.forEach(call -> call.succeed(apply.executedUpTo()));
+            served.forEach(call -> call.succeed(apply.shownUpTo()));
             succeeded();
             return;
         }

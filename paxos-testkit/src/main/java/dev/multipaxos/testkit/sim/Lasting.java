@@ -73,10 +73,10 @@ final class Lasting {
             runtime.journal.Standing leaseNanosMax
             runtime.calls.PendingProposals earliestDeadline
             core.QuorumReads begun
-            runtime.calls.ClientOutcomes slot
+            runtime.calls.ClientOutcomes answeredUpTo slot
             runtime.calls.Confirmed askedNanos ever slot
             runtime.calls.PendingReads lastToken
-            runtime.calls.ProposalOutcomes slot
+            runtime.calls.ProposalOutcomes answeredUpTo slot
             runtime.journal.DiskPace *
             runtime.loop.StampClock *
             runtime.snapshot.Throttle room
