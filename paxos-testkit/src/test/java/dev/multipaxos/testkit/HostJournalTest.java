@@ -103,9 +103,12 @@ class HostJournalTest {
         hosts.stop(3);
         large.propose("y".repeat(100_000)).join();
         hosts.createCounters(20);
+        takeSnapshotOfLarge(1);
+        takeSnapshotOfLarge(2);
         turnOver(1, 2);
+        hosts.stop(1, 2); // What they have in memory would do in place of a snapshot.
 
-        hosts.start(3);
+        hosts.start(1, 2, 3);
 
         assertThat(hosts.sum(3, "g19")).isEqualTo(19);
         assertThat(hosts.get(3)
@@ -116,6 +119,12 @@ class HostJournalTest {
         assertThat(hosts.files(3, "snapshot-1-")).isNotEmpty();
         hosts.get(1).remove("large").join();
         await(() -> hosts.files(3, "snapshot-1-").isEmpty());
+    }
+
+    private void takeSnapshotOfLarge(int id) {
+        PaxosGroup<Last, String, String> large = hosts.get(id).group(LAST, "large");
+        large.read(Consistency.LINEARIZABLE, last -> last.text.length()).join();
+        large.snapshot().join();
     }
 
     @Test
