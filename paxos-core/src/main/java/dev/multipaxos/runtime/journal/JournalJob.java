@@ -56,7 +56,8 @@ public final class JournalJob implements Job, Driver.Journal {
         void durable(long ticket);
 
         /**
-         * Ends calls whose deadline has passed: on the thread of the journal, while the loop is held up at the disk.
+         * Ends calls whose deadline has passed, while the loop is held up at the disk: on the thread of the journal, or
+         * on the loop if that waits for the thread.
          */
         void expireCalls();
     }
@@ -240,10 +241,12 @@ public final class JournalJob implements Job, Driver.Journal {
 
     /** {@return whether it did; not if the thread is writing, or the disk is slow} */
     private boolean writeOnLoop() {
-        if (onLoop == OnLoop.ALWAYS) {
-            pen.lock();
-        } else if (!pen.tryLock()) {
-            return false;
+        if (!pen.tryLock()) {
+            if (onLoop != OnLoop.ALWAYS) {
+                return false;
+            }
+            setLoopHeld(true);
+            takePen();
         }
         try {
             if (onLoop == OnLoop.WHEN_CALM && !pace.isQuick()) {
@@ -300,7 +303,7 @@ public final class JournalJob implements Job, Driver.Journal {
         return more;
     }
 
-    /** While the loop is held up at the disk, nobody but this thread can see that deadlines pass. */
+    /** While the loop is held up, whoever waits for the pen is the only one who can see that deadlines pass. */
     private void takePen() {
         boolean has = false;
         while (!has) {

@@ -12,9 +12,12 @@ import dev.multipaxos.runtime.loop.Meters;
 import dev.multipaxos.runtime.loop.TimeSource;
 import dev.multipaxos.spi.StorageException;
 import dev.multipaxos.wire.Confirmed;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.Timeout.ThreadMode;
 
 /** Who writes the journal: its thread, or the loop. */
 class JournalJobTest {
@@ -180,22 +183,53 @@ class JournalJobTest {
     @Test
     void calls_end_by_their_deadlines_while_the_loop_is_held_up_at_the_disk() throws Exception {
         JournalJob job = job(OnLoop.ALWAYS);
-        Thread thread = new Thread(() -> {
-            try {
-                job.step();
-            } catch (StorageException e) {
-                throw new AssertionError(e);
-            }
-        });
+        Thread thread = stepping(job, 1);
         journal.atSync = () -> {
             thread.start();
-            while (host.expirations.get() == 0) {
-                Thread.onSpinWait();
-            }
+            awaitExpiration();
         };
         assertThat(isWrittenOnLoop(job)).isTrue();
         thread.join();
         assertThat(journal.writers).containsOnly(Thread.currentThread());
+    }
+
+    @Test
+    @Timeout(value = 60, threadMode = ThreadMode.SEPARATE_THREAD)
+    void and_while_the_loop_waits_for_the_thread_which_is_held_up_there() throws Exception {
+        JournalJob job = job(OnLoop.ALWAYS);
+        job.append(new Record.ChosenUpTo(++tickets), PROMISED);
+        job.handOver();
+        CountDownLatch heldUp = new CountDownLatch(1);
+        journal.atSync = () -> {
+            heldUp.countDown();
+            awaitExpiration();
+        };
+        Thread thread = stepping(job, 2); // At its second look it forces what nobody waits for.
+        thread.start();
+        heldUp.await();
+
+        assertThat(isWrittenOnLoop(job)).isTrue();
+
+        thread.join();
+        assertThat(journal.writers).containsExactly(thread, Thread.currentThread());
+    }
+
+    private static Thread stepping(JournalJob job, int steps) {
+        return new Thread(() -> {
+            try {
+                for (int i = 0; i < steps; i++) {
+                    job.step();
+                }
+            } catch (StorageException e) {
+                throw new AssertionError(e);
+            }
+        });
+    }
+
+    private void awaitExpiration() {
+        while (host.expirations.get() == 0) {
+            Thread.onSpinWait();
+        }
     }
 
     @Test
