@@ -90,8 +90,7 @@ class BackupTest {
     void a_backup_under_load_becomes_another_cluster_with_other_members_and_limits() throws Exception {
         Path file = place.resolve("backup");
         long before;
-        try (Service<Long, Long> service =
-                        Service.steady(Cluster.Counter::new, id -> Codec.int64(), Codec.int64());
+        try (Service<Long, Long> service = Service.steady(Cluster.Counter::new, id -> Codec.int64(), Codec.int64());
                 Operator operator = Operator.start(NettyTransport.tcp());
                 OutputStream out = Files.newOutputStream(file)) {
             service.client.propose(40L).join();

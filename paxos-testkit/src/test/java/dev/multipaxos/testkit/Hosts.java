@@ -82,7 +82,8 @@ final class Hosts implements AutoCloseable {
         }
         // A founder follows no leader before the others know its storage, so none of them may leave until then.
         if (ids.length >= FOUNDERS) {
-            Cluster.await(() -> IntStream.of(ids).allMatch(id -> get(id).status().catalogLeader() != 0));
+            Cluster.await(
+                    () -> IntStream.of(ids).allMatch(id -> get(id).status().catalogLeader() != 0));
         }
     }
 

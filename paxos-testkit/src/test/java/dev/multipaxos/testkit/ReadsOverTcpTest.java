@@ -6,7 +6,6 @@ import dev.multipaxos.Bookmark;
 import dev.multipaxos.Codec;
 import dev.multipaxos.Consistency;
 import dev.multipaxos.Freshness;
-import dev.multipaxos.PaxosNode;
 import dev.multipaxos.transport.netty.PaxosClient;
 import java.io.IOException;
 import java.time.Duration;
