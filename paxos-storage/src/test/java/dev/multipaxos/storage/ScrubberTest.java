@@ -223,6 +223,46 @@ class ScrubberTest {
     }
 
     @Test
+    void a_segment_that_is_larger_than_a_step_is_read_to_its_end() throws Exception {
+        MemoryDisk large = new MemoryDisk();
+        try (FileStorage other = Fixture.on(large).withSegmentBytes(2 * Scrubber.STEP_BYTES)) {
+            other.watch(heard);
+            Fixture.start(other);
+            for (int slot = 1; slot <= 6; slot++) {
+                Stored.of(1, slot, 100_000).appendTo(other);
+                other.sync();
+            }
+            String first = Places.segment(large, 0);
+            int last = Places.record(large, first, 5);
+            Places.damage(large, first, last);
+            while (other.scrubStep()) {
+                assertThat(heard.nothing()).isTrue();
+            }
+            assertThat(heard.places).containsExactly(large.describe(first) + ": offset " + last);
+        }
+    }
+
+    @Test
+    void a_snapshot_that_cannot_be_read_is_told() throws Exception {
+        SnapshotStore.Id id = Objects.requireNonNull(storage.snapshots().latest(1));
+        disk.unreadable = snapshots(disk).get(0);
+        disk.unreadableAt = 100_000;
+        round();
+        assertThat(heard.snapshots).containsExactly(id);
+    }
+
+    @Test
+    void no_file_stays_open_after_a_round_or_after_a_close_in_the_middle_of_one() {
+        int open = disk.openFiles;
+        round();
+        assertThat(disk.openFiles).isEqualTo(open);
+        disk.readsPastCache = false;
+        assertThat(storage.scrubStep()).isTrue();
+        storage.close();
+        assertThat(disk.openFiles).isZero();
+    }
+
+    @Test
     void it_reads_no_faster_than_it_may_and_waits_between_two_rounds() throws Exception {
         Duration interval = Duration.ofHours(7);
         Scrubber.Schedule schedule = new Scrubber.Schedule(1000, interval);

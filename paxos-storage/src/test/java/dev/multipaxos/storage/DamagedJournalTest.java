@@ -1,0 +1,134 @@
+package dev.multipaxos.storage;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.spi.StorageException;
+import dev.multipaxos.spi.StorageException.Code;
+import dev.multipaxos.storage.Fixture.Lost;
+import dev.multipaxos.storage.Fixture.Stored;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SplittableRandom;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** What a start makes of segments that do not fit together, and how much it knows of what is lost. */
+class DamagedJournalTest extends SmallSegments {
+    private Fixture.Patient patiently() throws StorageException {
+        storage.close();
+        storage = fresh();
+        return Fixture.startPatiently(storage);
+    }
+
+    private void stops(String file, String why) {
+        assertThatThrownBy(this::patiently)
+                .isInstanceOfSatisfying(
+                        StorageException.class, e -> assertThat(e.code()).isEqualTo(Code.DAMAGED))
+                .hasMessageContaining(file)
+                .hasMessageContaining(why);
+    }
+
+    private void damageHeader(int segment, int batch) throws IOException {
+        String name = Places.segment(disk, segment);
+        Places.damage(disk, name, Places.batch(disk, name, batch));
+    }
+
+    @Test
+    void the_segment_of_another_storage_is_not_taken_for_an_empty_journal() throws Exception {
+        write(1, 1);
+        MemoryDisk other = new MemoryDisk();
+        other.ids = new SplittableRandom(2);
+        assertThat(Fixture.contents(other)).isEmpty();
+        String only = Places.segment(disk, 0);
+        disk.put(only, other.bytes(Places.segment(other, 0)));
+        stops(only, "not the one that was here");
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1})
+    void a_segment_that_was_cut_is_no_unfinished_write_and_no_damage_that_can_be_passed(int number) throws Exception {
+        write(1, 4);
+        String segment = Places.segment(disk, number);
+        Places.cut(disk, segment, SegmentHeader.BYTES + 5_000);
+        stops(segment, "the file ends here");
+    }
+
+    @Test
+    void a_segment_must_name_the_one_before_it() throws Exception {
+        write(1, 3);
+        String second = Places.segment(disk, 1);
+        Places.mislead(disk, second, 1234, Places.header(disk, second).previousCrc());
+        stops(second, "does not follow");
+    }
+
+    @Test
+    void two_lost_headers_at_the_end_of_a_segment_are_a_lost_state() throws Exception {
+        write(1, 5);
+        damageHeader(0, 1);
+        damageHeader(0, 2);
+        stops(Places.segment(disk, 0), "promised and accepted is lost");
+    }
+
+    @Test
+    void two_lost_headers_on_both_sides_of_a_change_of_segments_are_a_lost_state() throws Exception {
+        write(1, 5);
+        damageHeader(0, 2);
+        damageHeader(1, 0);
+        stops(Places.segment(disk, 0), "promised and accepted is lost");
+    }
+
+    @Test
+    void an_old_manifest_is_found_out_behind_damage_that_hides_the_later_life() throws Exception {
+        write(1, 1);
+        storage.idle();
+        byte[] old = disk.bytes(Manifest.FILE).clone();
+        restart();
+        write(1, 1);
+        damageHeader(0, 1);
+        disk.put(Manifest.FILE, old);
+        stops(Manifest.FILE, "it is an old copy");
+    }
+
+    @Test
+    void the_loss_of_the_empty_batch_with_which_a_life_begins_costs_nothing() throws Exception {
+        write(1, 1);
+        damageHeader(0, 0);
+        assertThat(restart()).containsExactly(Stored.of(1, 1, 3_000));
+    }
+
+    @Test
+    void a_batch_that_fills_its_segment_to_the_last_byte_tells_of_the_one_before() throws Exception {
+        write(1, 1);
+        long room = Fixture.SEGMENT_BYTES - Places.batch(disk, Places.segment(disk, 0), 2);
+        Stored last = Stored.of(1, 2, (int) (room - RecordLayout.headerLength(2) - RecordLayout.length(0)));
+        last.appendTo(storage);
+        storage.sync();
+        assertThat(Places.batch(disk, Places.segment(disk, 0), 3)).isEqualTo(Fixture.SEGMENT_BYTES);
+        damageHeader(0, 1);
+        Fixture.Patient patient = patiently();
+        assertThat(patient.lost).containsExactly(new Lost(1, 1, 1, 5, Fixture.NODE));
+        assertThat(patient.found).containsExactly(last);
+    }
+
+    @Test
+    void of_a_lost_batch_of_many_groups_each_is_told_once_with_all_its_slots_and_its_last_promise() throws Exception {
+        int[] groups = new SplittableRandom(1).ints(33, 1, Integer.MAX_VALUE).toArray();
+        for (int round = 1; round <= 2; round++) {
+            for (int i = 0; i < groups.length; i++) {
+                storage.append(groups[i], 2, i + round, i + round, 10L * i + round, round, Bytes.EMPTY, Bytes.EMPTY);
+            }
+        }
+        storage.sync();
+        storage.idle();
+        damageHeader(0, 1);
+        List<Lost> expected = new ArrayList<>();
+        for (int i = 0; i < groups.length; i++) {
+            expected.add(new Lost(groups[i], i + 1, i + 2, 10L * i + 2, 2));
+        }
+        assertThat(patiently().lost).as("seed 1").isEqualTo(expected);
+    }
+}

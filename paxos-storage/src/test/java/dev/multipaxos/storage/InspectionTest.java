@@ -1,0 +1,312 @@
+package dev.multipaxos.storage;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.spi.StorageException;
+import dev.multipaxos.storage.inspect.DirectoryVisitor;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.zip.CRC32C;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** What a look through a directory tells: all that is in it, and all that is wrong with it. */
+class InspectionTest extends SmallSegments {
+
+    /** Notes what it is told, a line for each. */
+    private static final class Told implements DirectoryVisitor {
+        final List<String> lines = new ArrayList<>();
+
+        private void note(Object... words) {
+            lines.add(line(words));
+        }
+
+        List<String> of(String what) {
+            return lines.stream().filter(line -> line.startsWith(what + " ")).toList();
+        }
+
+        @Override
+        public void identity(int node, long storageId, Bytes foundingRecord) {
+            note("identity", node, storageId, foundingRecord.equals(Fixture.FOUNDING));
+        }
+
+        @Override
+        public void manifest(long bootCount, long durable, List<String> segments) {
+            note("manifest", bootCount, segments);
+        }
+
+        @Override
+        public void trimmed(int group, long upTo) {
+            note("trimmed", group, upTo);
+        }
+
+        @Override
+        public void segment(String file, int bytes, long position, long firstBatch) {
+            note("segment", file, bytes, position);
+        }
+
+        @Override
+        public void batch(String file, long offset, long number, long bytes, long mark) {
+            note("batch", offset, bytes);
+        }
+
+        @Override
+        public void promised(int group, long round, int node) {
+            note("promised", group, round, node);
+        }
+
+        @Override
+        public void record(String file, long offset, int group, int kind, long slotFrom, long slotTo, Bytes body) {
+            note("record", group, slotFrom);
+        }
+
+        @Override
+        public void encrypted(String file, String keyId) {
+            note("encrypted", file, keyId);
+        }
+
+        @Override
+        public void end(String file, long end, long tail) {
+            note("end", file, end, tail);
+        }
+
+        @Override
+        public void snapshot(String file, int group, long slot, long bytes) {
+            note("snapshot", group, slot, bytes);
+        }
+
+        @Override
+        public void other(String file, long bytes) {
+            note("other", file, bytes);
+        }
+
+        @Override
+        public void damage(String file, long offset, String what) {
+            note("damage", file, offset, what);
+        }
+    }
+
+    private static String line(Object... words) {
+        return String.join(" ", Arrays.stream(words).map(String::valueOf).toList());
+    }
+
+    private Told look() throws IOException {
+        Told told = new Told();
+        assertThat(FileStorage.inspect(disk, told)).isTrue();
+        return told;
+    }
+
+    private void isDamaged(String file, long offset, String what) throws IOException {
+        assertThat(look().of("damage"))
+                .singleElement()
+                .asString()
+                .startsWith(line("damage", file, offset, ""))
+                .contains(what);
+    }
+
+    private String snapshot(int bytes) throws StorageException {
+        Snapshots.commit(storage, 1, 5, Snapshots.content(5, bytes));
+        return disk.list().stream()
+                .filter(name -> name.endsWith(".snap"))
+                .findFirst()
+                .orElseThrow();
+    }
+
+    @Test
+    void a_directory_that_is_not_a_storage_tells_nothing() throws Exception {
+        MemoryDisk other = new MemoryDisk();
+        other.put("notes", new byte[3]);
+        Told told = new Told();
+        assertThat(FileStorage.inspect(other, told)).isFalse();
+        assertThat(told.lines).isEmpty();
+    }
+
+    @Test
+    void everything_is_told_in_the_order_in_which_it_was_written() throws Exception {
+        storage.append(1, 2, 8, 8, 11, 3, Bytes.EMPTY, Bytes.EMPTY);
+        storage.append(2, 2, 9, 9, 12, 4, Bytes.EMPTY, Bytes.EMPTY);
+        storage.trim(1, 5, 0, 0);
+        snapshot(SnapshotLayout.CHUNK_BYTES);
+        disk.put("unknown", new byte[3]);
+        String only = Places.segment(disk, 0);
+        List<String> expected = List.of(
+                line("identity", Fixture.NODE, Places.manifest(disk).storageId(), true),
+                line("manifest", 1, List.of(only)),
+                "trimmed 1 5",
+                line("segment", only, Fixture.SEGMENT_BYTES, 0),
+                "batch 8192 64",
+                "batch 8256 224",
+                "promised 1 11 3",
+                "promised 2 12 4",
+                "record 1 8",
+                "record 2 9",
+                line("end", only, 8480, 0),
+                "snapshot 1 5 65536",
+                "other unknown 3");
+        assertThat(look().lines).isEqualTo(expected);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {Owner.FILE, Manifest.FILE})
+    void a_small_file_may_have_lost_a_copy_or_both_or_its_meaning_or_be_missing(String file) throws Exception {
+        disk.bytes(file)[20] ^= 1;
+        isDamaged(file, 0, "the next start puts that right");
+        disk.bytes(file)[4096 + 20] ^= 1;
+        isDamaged(file, 0, "both copies");
+        new CopiedFile(disk, file, file.equals(Owner.FILE) ? Owner.MAGIC : Manifest.MAGIC, 1)
+                .write(ByteBuffer.allocate(3));
+        isDamaged(file, 0, "cannot be understood");
+        disk.remove(file);
+        isDamaged(file, 0, "missing");
+    }
+
+    @Test
+    void the_manifest_of_another_storage_is_named() throws Exception {
+        Manifest other = Manifest.first(1234, Places.manifest(disk).segments().get(0));
+        new CopiedFile(disk, Manifest.FILE, Manifest.MAGIC, Manifest.FORMAT).write(other.encode());
+        isDamaged(Manifest.FILE, 0, "another storage");
+    }
+
+    @Test
+    void a_segment_that_cannot_be_used_is_named_and_the_others_are_told() throws Exception {
+        write(1, 5);
+        String second = Places.segment(disk, 1);
+        disk.bytes(second)[20] ^= 1;
+        isDamaged(second, 0, "one of the two copies");
+        disk.bytes(second)[SegmentHeader.COPY_BYTES + 20] ^= 1;
+        isDamaged(second, 0, "both copies");
+        disk.put(second, disk.bytes(Places.segment(disk, 0)).clone());
+        isDamaged(second, 0, "its header names another");
+        laterFormat(disk.bytes(second));
+        isDamaged(second, 0, "format 9");
+        disk.remove(second);
+        isDamaged(second, 0, "missing");
+        assertThat(look().of("record")).containsExactly("record 1 1", "record 1 2", "record 1 5");
+    }
+
+    private static void laterFormat(byte[] segment) {
+        ByteBuffer header = ByteBuffer.wrap(segment).order(ByteOrder.LITTLE_ENDIAN);
+        header.putShort(10, (short) 9);
+        CRC32C crc = new CRC32C();
+        crc.update(segment, 0, 80);
+        header.putInt(80, (int) crc.getValue());
+    }
+
+    @Test
+    void a_copy_that_has_not_got_its_name_yet_is_read_as_the_segment_that_it_is() throws Exception {
+        write(1, 1);
+        String only = Places.segment(disk, 0);
+        List<String> before = look().lines;
+        disk.rename(only, TailCopy.unfinished(only));
+        assertThat(look().lines).isEqualTo(before);
+    }
+
+    @Test
+    void segments_that_were_left_end_where_the_next_one_says_and_with_the_record_that_it_names() throws Exception {
+        write(1, 3);
+        String first = Places.segment(disk, 0);
+        String second = Places.segment(disk, 1);
+        int end = Places.batch(disk, first, 3);
+        assertThat(look().of("damage")).isEmpty();
+        assertThat(look().of("end")).hasSize(2).startsWith(line("end", first, end, 0));
+        SegmentHeader header = Places.header(disk, second);
+        Places.mislead(disk, second, header.previousSegment(), header.previousCrc() + 1);
+        isDamaged(first, end, "not the one that the next segment names");
+    }
+
+    @Test
+    void a_bad_record_below_a_mark_is_damage_and_what_follows_is_told() throws Exception {
+        write(1, 2);
+        String only = Places.segment(disk, 0);
+        int record = Places.record(disk, only, 1);
+        Places.damage(disk, only, record);
+        isDamaged(only, record, "though it was durable");
+        assertThat(look().of("record")).containsExactly("record 1 2");
+    }
+
+    @Test
+    void a_bad_record_above_all_marks_is_a_tail_with_its_whole_batch() throws Exception {
+        write(1, 2);
+        String only = Places.segment(disk, 0);
+        int start = Places.batch(disk, only, 2);
+        String end = line("end", only, start, Places.batch(disk, only, 3) - start);
+        for (int place : new int[] {Places.record(disk, only, 2), start}) {
+            Places.damage(disk, only, place);
+            assertThat(look().of("damage")).isEmpty();
+            assertThat(look().of("end")).containsExactly(end);
+        }
+    }
+
+    @Test
+    void a_bad_record_that_begins_at_the_highest_mark_is_a_tail_too() throws Exception {
+        write(1, 1);
+        storage.trim(1, 0, storage.durablePosition(), 0); // The manifest marks all that is there.
+        write(1, 1);
+        String only = Places.segment(disk, 0);
+        Places.damage(disk, only, Places.batch(disk, only, 2));
+        assertThat(look().of("damage")).isEmpty();
+    }
+
+    @Test
+    void what_an_earlier_use_has_left_behind_the_records_is_no_tail() throws Exception {
+        write(1, 3);
+        trim(1, 2);
+        work();
+        write(1, 3);
+        trim(1, 6);
+        work();
+        String last = "";
+        while (last.isEmpty() || !Places.header(disk, last).usedBefore()) {
+            write(1, 1);
+            last = Places.segment(disk, Places.manifest(disk).segments().size() - 1);
+        }
+        assertThat(look().of("damage")).isEmpty();
+        assertThat(look().of("end")).endsWith(line("end", last, Places.batch(disk, last, 1), 0));
+    }
+
+    @Test
+    void a_segment_that_was_cut_is_named_with_the_size_that_it_should_have() throws Exception {
+        String only = Places.segment(disk, 0);
+        int end = Places.batch(disk, only, 1);
+        Places.cut(disk, only, end + 3);
+        isDamaged(only, end + 3, "should have " + Fixture.SEGMENT_BYTES);
+        assertThat(look().of("end")).containsExactly(line("end", only, end, 8));
+    }
+
+    @Test
+    void a_snapshot_without_its_end_is_damaged_unless_it_was_dismissed() throws Exception {
+        String file = snapshot(100);
+        Places.cut(disk, file, 70);
+        isDamaged(file, 0, file);
+        disk.rename(file, file + ".dismissed");
+        assertThat(look().of("damage")).isEmpty();
+        assertThat(look().of("other")).containsExactly(line("other", file + ".dismissed", 70));
+    }
+
+    @Test
+    void encrypted_files_name_their_key_and_with_it_a_forged_record_is_found() throws Exception {
+        Keys keys = new Keys("2026");
+        storage.close();
+        disk = new MemoryDisk();
+        storage = fresh().withKeys(keys);
+        Fixture.start(storage);
+        write(1, 1);
+        String file = snapshot(100);
+        assertThat(look().of("encrypted")).contains(line("encrypted", file, "2026"));
+
+        String only = Places.segment(disk, 0);
+        Places.forge(disk, only, 1);
+        Told told = new Told();
+        assertThat(FileStorage.inspect(disk, keys, told)).isTrue();
+        assertThat(told.of("damage"))
+                .singleElement()
+                .asString()
+                .contains(line(only, Places.record(disk, only, 1)), "does not have the key");
+    }
+}

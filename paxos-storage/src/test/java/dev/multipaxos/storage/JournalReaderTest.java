@@ -1,0 +1,136 @@
+package dev.multipaxos.storage;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.multipaxos.spi.StorageException;
+import dev.multipaxos.storage.Fixture.Lost;
+import dev.multipaxos.storage.Fixture.Stored;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SplittableRandom;
+import org.junit.jupiter.api.Test;
+
+/** What a read of old slots gives, where it stops, and what it says of damage. */
+class JournalReaderTest extends SmallSegments {
+    private Fixture.Patient reader = new Fixture.Patient();
+
+    private void batch(int bytes, long... slots) throws StorageException {
+        for (long one : slots) {
+            Stored.of(1, one, bytes).appendTo(storage);
+        }
+        storage.sync();
+    }
+
+    private long read(long from, long to, long maxBytes) throws StorageException {
+        reader = new Fixture.Patient();
+        return storage.read(1, from, to, maxBytes, reader);
+    }
+
+    private List<Long> slots() {
+        return reader.found.stream().map(Stored::slotFrom).toList();
+    }
+
+    @Test
+    void a_read_stops_with_the_slot_that_fills_its_budget_in_whatever_order_they_were_written() throws Exception {
+        batch(100, 7, 6, 5, 4, 3, 2, 1);
+        assertThat(read(2, 7, 300)).isEqualTo(4);
+        assertThat(slots()).containsExactly(4L, 3L, 2L);
+        assertThat(read(2, 7, 301)).isEqualTo(5);
+        assertThat(read(2, 7, 0)).isEqualTo(2);
+        assertThat(slots()).containsExactly(2L);
+    }
+
+    @Test
+    void a_slot_is_read_whole_however_small_the_budget_and_however_far_apart_its_records_are() throws Exception {
+        write(1, 6);
+        batch(3_000, 1);
+        assertThat(read(1, 6, 1)).isEqualTo(1);
+        assertThat(slots()).containsExactly(1L, 1L);
+    }
+
+    @Test
+    void a_read_goes_on_over_slots_that_are_not_there() throws Exception {
+        batch(3_000, 1, 100);
+        batch(3_000, 50);
+        assertThat(read(10, 60, 1)).isEqualTo(50);
+        assertThat(slots()).containsExactly(50L);
+        assertThat(read(101, Long.MAX_VALUE, 1)).isEqualTo(100);
+        assertThat(slots()).isEmpty();
+    }
+
+    @Test
+    void a_small_budget_reads_little_of_the_disk() throws Exception {
+        for (long down = 12; down > 0; down--) {
+            batch(3_000, down);
+        }
+        disk.bytesRead = 0;
+        assertThat(read(1, 12, 1)).isEqualTo(1);
+        assertThat(disk.bytesRead).isLessThan(7_000);
+    }
+
+    @Test
+    void what_a_trim_leaves_of_large_segments_is_found_slot_by_slot() throws Exception {
+        storage.close();
+        disk = new MemoryDisk();
+        storage = fresh().withSegmentBytes(160 * 1024);
+        Fixture.start(storage);
+        SplittableRandom random = new SplittableRandom(1);
+        List<Stored> all = new ArrayList<>();
+        for (slot = 1; slot <= 50; slot++) {
+            Stored record = Stored.of(1, slot, random.nextInt(5_000, 15_000));
+            record.appendTo(storage);
+            all.add(record);
+        }
+        storage.sync();
+        trim(1, 20);
+        assertThat(read(1, 1, 1)).as("trimmed").isZero();
+        for (Stored record : all.subList(20, 50)) {
+            assertThat(read(record.slotFrom(), 50, 1)).as("seed 1").isEqualTo(record.slotFrom());
+            assertThat(reader.found).as("seed 1").containsExactly(record);
+            assertThat(reader.lost).as("seed 1").isEmpty();
+        }
+    }
+
+    @Test
+    void what_the_start_found_lost_at_the_end_of_a_segment_is_told_to_each_reader() throws Exception {
+        write(1, 5);
+        storage.close();
+        String first = Places.segment(disk, 0);
+        Places.damage(disk, first, Places.batch(disk, first, 2));
+        storage = fresh();
+        Fixture.startPatiently(storage);
+        assertThat(read(2, 3, Long.MAX_VALUE)).isEqualTo(3);
+        assertThat(reader.lost).containsExactly(new Lost(1, 2, 2, 0, 0));
+        assertThat(slots()).containsExactly(3L);
+    }
+
+    @Test
+    void a_reader_whose_only_file_is_cut_down_under_it_finds_nothing_and_no_damage() throws Exception {
+        write(1, 5);
+        almostFull();
+        disk.beforeNextRead = () -> {
+            try {
+                trim(1, 2);
+            } catch (StorageException e) {
+                throw new AssertionError(e);
+            }
+            work();
+        };
+        assertThat(read(1, 2, Long.MAX_VALUE)).isZero();
+        assertThat(reader.lost).isEmpty();
+    }
+
+    @Test
+    void a_record_that_was_changed_without_the_key_is_named_by_its_place() throws Exception {
+        storage.close();
+        disk = new MemoryDisk();
+        storage = fresh().withKeys(new Keys("2026"));
+        Fixture.start(storage);
+        batch(100, 1);
+        String segment = Places.segment(disk, 0);
+        Places.forge(disk, segment, 1);
+        assertThatThrownBy(() -> storage.read(1, 1, 1, 1, (group, kind, from, to, body) -> {}))
+                .hasMessageContaining(segment + ": offset " + Places.record(disk, segment, 1));
+    }
+}

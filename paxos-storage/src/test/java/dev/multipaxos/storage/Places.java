@@ -1,0 +1,89 @@
+package dev.multipaxos.storage;
+
+import static java.util.Objects.requireNonNull;
+
+import dev.multipaxos.storage.disk.DiskFile;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.util.Arrays;
+
+/** Where things are in the files of a journal, for tests that damage them. */
+final class Places {
+    private Places() {}
+
+    static Manifest manifest(MemoryDisk disk) throws IOException {
+        return Manifest.decode(new CopiedFile(disk, Manifest.FILE, Manifest.MAGIC, Manifest.FORMAT).read());
+    }
+
+    /** {@return the name of a segment, the oldest being 0} */
+    static String segment(MemoryDisk disk, int number) throws IOException {
+        return Segment.name(manifest(disk).segments().get(number));
+    }
+
+    static SegmentHeader header(MemoryDisk disk, String segment) throws IOException {
+        try (DiskFile file = disk.open(segment, false)) {
+            return requireNonNull(SegmentHeader.read(file, segment));
+        }
+    }
+
+    /** {@return where a batch begins, the first of its segment being 0; behind the last one, where that ends} */
+    static int batch(MemoryDisk disk, String segment, int number) {
+        int at = SegmentHeader.BYTES;
+        for (int i = 0; i < number; i++) {
+            at += (int) fields(disk, segment).getLong(at + RecordLayout.BATCH_BYTES);
+        }
+        return at;
+    }
+
+    /** {@return where the first record behind the header of a batch begins} */
+    static int record(MemoryDisk disk, String segment, int batch) {
+        int at = batch(disk, segment, batch);
+        return at + fields(disk, segment).getInt(at);
+    }
+
+    /** Flips a bit of the record, or header of a batch, that begins at a place. */
+    static void damage(MemoryDisk disk, String segment, int place) {
+        disk.bytes(segment)[place + RecordLayout.BODY] ^= 1;
+    }
+
+    /** Flips a bit of the first record of a batch, and makes its CRC right again. */
+    static void forge(MemoryDisk disk, String segment, int batch) throws IOException {
+        int at = record(disk, segment, batch);
+        damage(disk, segment, at);
+        SegmentHeader header = header(disk, segment);
+        ByteBuffer bytes = fields(disk, segment);
+        int length = bytes.getInt(at);
+        int before = bytes.getInt(at - RecordLayout.CRC_BYTES);
+        Chain chain = new Chain(header.cluster(), header.storageId());
+        int crc = chain.crc(header.segment(), at, before, bytes, at, length);
+        bytes.clear().putInt(at + length - RecordLayout.CRC_BYTES, crc);
+    }
+
+    /** Gives a segment a header that is whole, and says something else of the segment before it. */
+    static void mislead(MemoryDisk disk, String segment, long previousSegment, int previousCrc) throws IOException {
+        SegmentHeader was = header(disk, segment);
+        SegmentHeader header = new SegmentHeader(
+                was.node(),
+                was.cluster(),
+                was.storageId(),
+                was.segment(),
+                was.bytes(),
+                was.logicalStart(),
+                previousSegment,
+                was.previousEnd(),
+                previousCrc,
+                was.firstBatch(),
+                was.usedBefore(),
+                was.keys());
+        header.encode().get(disk.bytes(segment), 0, SegmentHeader.BYTES);
+    }
+
+    static void cut(MemoryDisk disk, String file, int bytes) {
+        disk.put(file, Arrays.copyOf(disk.bytes(file), bytes));
+    }
+
+    private static ByteBuffer fields(MemoryDisk disk, String segment) {
+        return ByteBuffer.wrap(disk.bytes(segment)).order(ByteOrder.LITTLE_ENDIAN);
+    }
+}

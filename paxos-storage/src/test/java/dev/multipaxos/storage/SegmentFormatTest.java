@@ -1,0 +1,80 @@
+package dev.multipaxos.storage;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
+import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.storage.Fixture.Stored;
+import dev.multipaxos.storage.MemoryDisk.Survivors;
+import dev.multipaxos.storage.disk.DiskFile;
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+import java.util.List;
+import java.util.SplittableRandom;
+import org.junit.jupiter.api.Test;
+
+/** The header of a segment, what a record may be, and pages that cannot be read. */
+class SegmentFormatTest {
+    private static final int PAGE_BYTES = 4096;
+
+    @Test
+    void a_header_with_keys_replaces_another_so_that_a_power_loss_leaves_one_of_them() throws Exception {
+        Keyring keyring = new Keyring(new Keys("2026"), "", Runnable::run);
+        keyring.choose();
+        SegmentKeys keys = new SegmentKeys(SegmentHeader.BYTES + 64, keyring.begin(), keyring.begin());
+        SegmentHeader before = SegmentHeader.waiting(new Owner(2, 7, Fixture.FOUNDING), 9, 1 << 16);
+        SegmentHeader after = new SegmentHeader(2, 3, 7, 9, 1 << 16, 0, 0, 0, 0, 1, true, keys);
+        SplittableRandom random = new SplittableRandom(1);
+        boolean done = false;
+        for (int operation = 1; !done; operation++) {
+            MemoryDisk disk = new MemoryDisk();
+            disk.put("file", before.encode().array());
+            disk.powerFailsAt = operation;
+            try (DiskFile file = disk.open("file", true)) {
+                after.write(file);
+                done = true;
+                MemoryDisk left = disk.afterPowerLoss(Survivors.NOTHING, random);
+                assertThat(left.bytes("file")).isEqualTo(after.encode().array());
+            } catch (MemoryDisk.PowerLoss e) {
+                for (int i = 0; i < 200; i++) {
+                    SegmentHeader found = Places.header(disk.afterPowerLoss(Survivors.ANYTHING, random), "file");
+                    assertThat(found).as("seed 1, operation %d", operation).isIn(before, after);
+                }
+            }
+        }
+    }
+
+    @Test
+    void the_first_and_the_last_kind_come_back_and_are_not_taken_for_records_of_the_journal() throws Exception {
+        List<Stored> batch = List.of(new Stored(1, 1, 1, 1, Bytes.EMPTY), new Stored(1, 255, 2, 2, Bytes.EMPTY));
+        assertThat(Fixture.contents(Fixture.written(List.of(batch)))).isEqualTo(batch);
+    }
+
+    @Test
+    void a_record_of_group_0_or_above_the_largest_size_is_refused() {
+        long most = FileStorage.RECORD_BYTES_MAX;
+        assertThatCode(() -> RecordLayout.check(1, 1, 0, 0, most)).doesNotThrowAnyException();
+        assertThatIllegalArgumentException().isThrownBy(() -> RecordLayout.check(1, 1, 0, 0, most + 1));
+        assertThatIllegalArgumentException().isThrownBy(() -> RecordLayout.check(0, 1, 0, 0, 1));
+    }
+
+    @Test
+    void a_page_that_cannot_be_read_costs_nothing_before_or_behind_it() throws Exception {
+        MemoryDisk disk = new MemoryDisk();
+        byte[] bytes = Snapshots.content(1, 3 * PAGE_BYTES);
+        disk.put("file", bytes.clone());
+        disk.unreadable = "file";
+        disk.unreadableAt = PAGE_BYTES;
+        Arrays.fill(bytes, PAGE_BYTES, 2 * PAGE_BYTES, (byte) 0);
+        int length = bytes.length - 100;
+        try (DiskFile file = disk.open("file", false)) {
+            Window window = Window.overUnreadable(file);
+            assertThat(window.holds(100, length)).isTrue();
+            assertThat(window.buffer().slice(window.index(100), length)).isEqualTo(ByteBuffer.wrap(bytes, 100, length));
+            assertThatCode(() -> window.mustHaveRead(2 * PAGE_BYTES)).doesNotThrowAnyException();
+            assertThatThrownBy(() -> window.mustHaveRead(2 * PAGE_BYTES - 1)).hasMessage("input/output error");
+        }
+    }
+}

@@ -1,0 +1,93 @@
+package dev.multipaxos.storage;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
+
+import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.spi.DurableStorage.GroupTrim;
+import dev.multipaxos.spi.StorageException;
+import dev.multipaxos.storage.Fixture.Stored;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/** What holds a segment when many groups are trimmed at once, or one again and again. */
+class TrimGroupsTest extends SmallSegments {
+    private long start(int segment) throws IOException {
+        return Places.header(disk, Places.segment(disk, segment)).logicalStart();
+    }
+
+    private List<Long> slots(int group) throws StorageException {
+        List<Long> slots = new ArrayList<>();
+        storage.read(group, 1, slot, Long.MAX_VALUE, (of, kind, from, to, body) -> slots.add(from));
+        return slots;
+    }
+
+    private void copiedFrom(long position) throws StorageException {
+        storage.trimGroups(List.of(new GroupTrim(1, 0, 0, position)), 0);
+    }
+
+    @Test
+    void a_group_that_was_copied_holds_no_segment_that_ends_at_or_before_the_copy() throws Exception {
+        write(1, 9);
+        long third = start(2);
+        long fourth = start(3);
+        copiedFrom(third - 1);
+        assertThat(slots(1)).startsWith(3L);
+        copiedFrom(fourth);
+        assertThat(slots(1)).containsExactly(7L, 8L, 9L);
+    }
+
+    @Test
+    void the_copy_of_one_group_frees_nothing_that_another_holds() throws Exception {
+        write(1, 2);
+        write(2, 1);
+        write(1, 4);
+        long end = storage.durablePosition();
+        storage.trimGroups(List.of(new GroupTrim(1, 0, 0, end), new GroupTrim(3, 0, 0, end)), 0);
+        assertThat(slots(2)).containsExactly(3L);
+        assertThat(slots(1)).containsExactly(4L, 5L, 6L, 7L);
+    }
+
+    @Test
+    void a_group_that_has_gone_is_forgotten_when_its_last_record_is_and_no_other_group_ever() throws Exception {
+        write(1, 1);
+        write(2, 1);
+        write(3, 3);
+        long end = storage.durablePosition();
+        storage.trimGroups(List.of(new GroupTrim(1, GroupTrim.GONE, end, 0)), 0);
+        storage.trimGroups(List.of(new GroupTrim(2, 2, end, 0)), 0);
+        assertThat(storage.trimmedUpTo(1)).isEqualTo(GroupTrim.GONE);
+        storage.trimGroups(List.of(), 0);
+        assertThat(storage.trimmedUpTo(1)).isZero();
+        assertThat(storage.trimmedUpTo(2)).isEqualTo(2);
+    }
+
+    @Test
+    void the_bytes_to_keep_replace_what_any_group_has_asked_for_and_count_to_the_byte() throws Exception {
+        write(1, 5);
+        long behindTheFirst = storage.durablePosition() - start(1);
+        storage.trim(1, 5, storage.durablePosition(), Long.MAX_VALUE);
+        storage.trimGroups(List.of(), behindTheFirst + 1);
+        assertThat(slots(1)).startsWith(1L);
+        storage.trimGroups(List.of(), behindTheFirst);
+        assertThat(slots(1)).startsWith(3L);
+    }
+
+    @Test
+    void what_touches_no_slot_still_holds_its_segment_when_those_before_it_have_gone() throws Exception {
+        write(1, 3);
+        Stored promise = new Stored(1, 3, 0, 0, Bytes.utf8("a promise"));
+        promise.appendTo(storage);
+        write(1, 4);
+        storage.trim(1, 2, 0, 0);
+        storage.trim(1, 7, 0, 0);
+        assertThat(restart()).contains(promise);
+    }
+
+    @Test
+    void a_trim_of_group_0_is_refused() {
+        assertThatIllegalArgumentException().isThrownBy(() -> trim(0, 1));
+    }
+}
