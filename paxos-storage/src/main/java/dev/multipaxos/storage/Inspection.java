@@ -197,10 +197,10 @@ final class Inspection {
             visitor.damage(segment.name, bad, "the record is not what was written, though it was durable");
             at = scan.nextBatchHeader(bad + 8, limit);
             if (at < 0) {
-                at = limit;
-            } else {
-                crc = scan.previousCrc();
+                visitor.end(segment.name, limit, 0);
+                return;
             }
+            crc = scan.previousCrc();
         }
         if (next != null && at == limit && crc != next.previousCrc()) {
             visitor.damage(segment.name, at, "the last record is not the one that the next segment names");

@@ -231,6 +231,16 @@ class InspectionTest extends SmallSegments {
     }
 
     @Test
+    void damage_to_the_last_batch_of_a_segment_that_was_left_is_told_once() throws Exception {
+        write(1, 3);
+        String first = Places.segment(disk, 0);
+        int record = Places.record(disk, first, 2);
+        Places.damage(disk, first, record);
+        isDamaged(first, record, "though it was durable");
+        assertThat(look().of("end")).startsWith(line("end", first, Places.batch(disk, first, 3), 0));
+    }
+
+    @Test
     void a_bad_record_above_all_marks_is_a_tail_with_its_whole_batch() throws Exception {
         write(1, 2);
         String only = Places.segment(disk, 0);
