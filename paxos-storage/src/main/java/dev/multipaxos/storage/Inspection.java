@@ -42,6 +42,7 @@ final class Inspection {
         Manifest manifest = manifest(owner);
         if (owner != null && manifest != null) {
             journal(owner, manifest);
+            omitted(owner, manifest);
         }
         Set<String> told = new HashSet<>(manifest == null ? Set.of() : manifest.names());
         told.addAll(told.stream().map(this::file).toList());
@@ -139,6 +140,21 @@ final class Inspection {
                 }
                 boolean last = segment.header.segment() == lastId;
                 records(new SegmentScan(disk, segment, file, chain), segment, next, last);
+            }
+        }
+    }
+
+    /** An old manifest names a journal that is whole, and is not all of it. */
+    private void omitted(Owner owner, Manifest manifest) {
+        Set<String> there = new HashSet<>(names);
+        Set<String> listed = manifest.names();
+        for (String name : names) {
+            try {
+                if (!listed.contains(name) && StorageDirectory.isOmitted(disk, name, there, manifest, owner)) {
+                    visitor.damage(name, 0, StorageDirectory.OMITTED);
+                }
+            } catch (IOException e) {
+                visitor.damage(name, 0, "nobody can tell whether it is a part of the journal: " + e.getMessage());
             }
         }
     }

@@ -24,6 +24,10 @@ import org.slf4j.LoggerFactory;
  * <p><b>Opening</b> looks first and changes nothing until it has found everything in order.
  */
 final class StorageDirectory {
+    /** What is wrong with a segment of which {@link #isOmitted} is true. */
+    static final String OMITTED = "it holds records but " + Manifest.FILE + " does not name it, so " + Manifest.FILE
+            + " is an old copy or this file is not from here";
+
     private static final Logger LOG = LoggerFactory.getLogger(StorageDirectory.class);
 
     private final Disk disk;
@@ -159,7 +163,7 @@ final class StorageDirectory {
     private void checkUnused(List<String> names) throws IOException {
         String path = disk.describe(Owner.FILE);
         for (String name : names) {
-            if (Segment.isName(name) && hasRecords(name)) {
+            if (Segment.isName(name) && hasRecords(disk, name)) {
                 throw Failures.missing(path, "it says whose directory this is, and " + name + " holds records");
             }
             if (SnapshotName.parse(name) != null) {
@@ -232,16 +236,16 @@ final class StorageDirectory {
             }
         }
         for (String name : names) {
-            if (Segment.isName(name)
-                    && !expected.contains(name)
-                    && hasRecords(name)
-                    && !isTrimmed(name, there, listed, found)) {
-                throw Failures.damaged(
-                        disk.describe(name),
-                        "it holds records but " + Manifest.FILE + " does not name it, so " + Manifest.FILE
-                                + " is an old copy or this file is not from here");
+            if (!expected.contains(name) && isOmitted(disk, name, there, listed, found)) {
+                throw Failures.damaged(disk.describe(name), OMITTED);
             }
         }
+    }
+
+    /** {@return whether a file that the manifest does not name is a segment that it should name} */
+    static boolean isOmitted(Disk disk, String name, Set<String> names, Manifest listed, Owner found)
+            throws IOException {
+        return Segment.isName(name) && hasRecords(disk, name) && !isTrimmed(disk, name, names, listed, found);
     }
 
     /** A copied segment that the manifest names already is whole; what may be missing is its last name. */
@@ -255,25 +259,27 @@ final class StorageDirectory {
     }
 
     /** A segment that lies below all that the manifest names, and is ours, was to be deleted. */
-    private boolean isTrimmed(String name, Set<String> names, Manifest listed, Owner found) throws IOException {
-        SegmentHeader header = header(name);
+    private static boolean isTrimmed(Disk disk, String name, Set<String> names, Manifest listed, Owner found)
+            throws IOException {
+        SegmentHeader header = header(disk, name);
         return header != null
                 && header.belongsTo(found, header.segment())
                 && Segment.name(header.segment()).equals(name)
-                && (header.logicalStart() < listed.start() || isEmptyBefore(header, listed, names));
+                && (header.logicalStart() < listed.start() || isEmptyBefore(disk, header, listed, names));
     }
 
     /** One that was left before anything in it counted begins where the next one does. */
-    private boolean isEmptyBefore(SegmentHeader header, Manifest listed, Set<String> names) throws IOException {
+    private static boolean isEmptyBefore(Disk disk, SegmentHeader header, Manifest listed, Set<String> names)
+            throws IOException {
         String name = Segment.name(listed.segments().get(0));
-        SegmentHeader first = header(names.contains(name) ? name : TailCopy.unfinished(name));
+        SegmentHeader first = header(disk, names.contains(name) ? name : TailCopy.unfinished(name));
         return first != null
                 && first.logicalStart() == header.logicalStart()
                 && first.previousSegment() == header.segment()
                 && first.previousEnd() == SegmentHeader.BYTES;
     }
 
-    private @Nullable SegmentHeader header(String name) throws IOException {
+    private static @Nullable SegmentHeader header(Disk disk, String name) throws IOException {
         try (DiskFile file = disk.open(name, false)) {
             return SegmentHeader.read(file, disk.describe(name));
         }
@@ -303,7 +309,7 @@ final class StorageDirectory {
         }
     }
 
-    private boolean hasRecords(String name) throws IOException {
+    private static boolean hasRecords(Disk disk, String name) throws IOException {
         try (DiskFile file = disk.open(name, false)) {
             long size = file.size();
             SegmentHeader header = SegmentHeader.read(file, disk.describe(name));

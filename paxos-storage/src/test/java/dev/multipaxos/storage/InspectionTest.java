@@ -174,6 +174,25 @@ class InspectionTest extends SmallSegments {
     }
 
     @Test
+    void a_segment_with_records_that_an_old_manifest_does_not_name_is_damage() throws Exception {
+        write(1, 1);
+        byte[] old = disk.bytes(Manifest.FILE).clone();
+        write(1, 2);
+        String second = Places.segment(disk, 1);
+        disk.put(Manifest.FILE, old);
+        isDamaged(second, 0, "MANIFEST is an old copy");
+    }
+
+    @Test
+    void segments_that_were_trimmed_or_made_in_advance_are_no_damage() throws Exception {
+        write(1, 6);
+        work();
+        trim(1, 4);
+        assertThat(look().of("other")).filteredOn(line -> line.contains(".log")).hasSize(3);
+        assertThat(look().of("damage")).isEmpty();
+    }
+
+    @Test
     void a_segment_that_cannot_be_used_is_named_and_the_others_are_told() throws Exception {
         write(1, 5);
         String second = Places.segment(disk, 1);
