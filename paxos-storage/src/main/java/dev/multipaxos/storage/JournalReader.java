@@ -148,7 +148,7 @@ final class JournalReader {
         long bytes = 0;
         for (Found record : bySlot) {
             if (bytes >= maxBytes && last >= slotFrom && record.slotFrom > last) {
-                return Math.min(last, record.slotFrom - 1);
+                return last;
             }
             bytes += record.body.length();
             last = Math.max(last, Math.min(record.slotTo, slotTo));
