@@ -62,6 +62,7 @@ final class MemoryDisk implements Disk {
     boolean readsPastCache = true;
     String unreadable = ""; // a file
     int unreadableAt; // a byte of it
+    String unopenable = ""; // a file
     int segmentsMade;
     boolean deletesFail;
     boolean directorySyncsFail;
@@ -214,6 +215,9 @@ final class MemoryDisk implements Disk {
     @Override
     public synchronized DiskFile open(String name, boolean writable) throws IOException {
         step();
+        if (name.equals(unopenable)) {
+            throw new IOException("too many open files");
+        }
         Content content = names.get(name);
         if (content == null) {
             throw new NoSuchFileException(name);

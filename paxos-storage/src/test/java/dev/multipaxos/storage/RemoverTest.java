@@ -59,6 +59,16 @@ class RemoverTest {
     }
 
     @Test
+    void nothing_is_cut_under_a_name_that_cannot_be_made_durable() {
+        disk.put("snapshot.new", new byte[BYTES]);
+        disk.directorySyncsFail = true;
+        disk.deletesFail = true;
+        remover.remove(List.of("snapshot.new"));
+        background.remove().run();
+        assertThat(disk.bytes("snapshot.new")).hasSize(BYTES);
+    }
+
+    @Test
     void what_is_left_when_it_is_closed_stays() {
         disk.put("old", new byte[BYTES]);
         remover.remove(List.of("old"));

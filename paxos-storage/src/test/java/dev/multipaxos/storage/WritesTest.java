@@ -21,4 +21,19 @@ class WritesTest {
             assertThat(file.size()).isEqualTo(5L * Writes.ZEROS_BYTES + 1);
         }
     }
+
+    @Test
+    void zeros_that_are_given_up_say_so_also_behind_the_last_write() throws IOException {
+        try (DiskFile file = disk.create("new")) {
+            assertThat(Writes.zeros(file, 10, () -> disk.writes > 0)).isFalse();
+        }
+    }
+
+    @Test
+    void the_rest_of_a_segment_is_filled_to_its_end_and_no_further() throws IOException {
+        try (DiskFile file = disk.create("new")) {
+            Writes.zeros(file, 5, Writes.ZEROS_BYTES + 12L);
+            assertThat(file.size()).isEqualTo(Writes.ZEROS_BYTES + 12L);
+        }
+    }
 }

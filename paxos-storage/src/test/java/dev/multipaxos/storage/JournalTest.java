@@ -1,0 +1,169 @@
+package dev.multipaxos.storage;
+
+import static dev.multipaxos.storage.Fixture.SEGMENT_BYTES;
+import static java.util.Objects.requireNonNull;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.multipaxos.spi.DiskSpace.Level;
+import dev.multipaxos.spi.DurableStorage.GroupTrim;
+import dev.multipaxos.spi.StorageException;
+import dev.multipaxos.storage.Fixture.Stored;
+import dev.multipaxos.storage.MemoryDisk.Survivors;
+import dev.multipaxos.storage.disk.DiskFile;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SplittableRandom;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** What is written to the journal when, and where a segment ends. */
+class JournalTest {
+    private final MemoryDisk disk = new MemoryDisk();
+    private final FileStorage storage = Fixture.on(disk);
+
+    @AfterEach
+    void close() {
+        storage.close();
+    }
+
+    private List<Stored> durable() throws StorageException {
+        return Fixture.contents(disk.afterPowerLoss(Survivors.NOTHING, new SplittableRandom(1)));
+    }
+
+    private static void assertThatNoSegmentHasGrown(MemoryDisk disk) throws IOException {
+        for (String name : disk.journals()) {
+            try (DiskFile file = disk.open(name, false)) {
+                SegmentHeader header = requireNonNull(SegmentHeader.read(file, name));
+                assertThat(file.size()).isEqualTo(header.bytes());
+            }
+        }
+    }
+
+    @Test
+    void what_was_appended_is_durable_after_a_pause_and_before_a_trim() throws Exception {
+        Fixture.start(storage);
+        Stored.of(1, 1, 10).appendTo(storage);
+        storage.idle();
+        assertThat(durable()).hasSize(1);
+        Stored.of(1, 2, 10).appendTo(storage);
+        storage.trim(2, 1, 0, 0);
+        assertThat(durable()).hasSize(2);
+    }
+
+    @Test
+    void much_between_two_syncs_makes_no_segment_larger() throws Exception {
+        Fixture.start(storage);
+        for (int slot = 1; slot <= 10; slot++) {
+            Stored.of(1, slot, 3_000).appendTo(storage);
+        }
+        storage.sync();
+        assertThat(disk.journals()).allMatch(name -> disk.bytes(name).length == SEGMENT_BYTES);
+        assertThat(durable()).hasSize(10);
+    }
+
+    /** The sizes lie around the end of the first segment, and around that of one which is made for the record. */
+    @ParameterizedTest
+    @ValueSource(ints = {7_900, 7_930, 7_960, 7_990, 8_020, 12_130, 12_138, 12_146})
+    void neither_a_record_nor_the_mark_behind_it_goes_beyond_the_end_of_a_segment(int bytes) throws Exception {
+        Keys keys = new Keys("2025");
+        Stored record = Stored.of(1, 1, bytes);
+        try (FileStorage writing = storage.withKeys(keys)) {
+            Fixture.start(writing);
+            record.appendTo(writing);
+            writing.sync();
+            writing.idle();
+        }
+        assertThatNoSegmentHasGrown(disk);
+        try (FileStorage reading = storage.withKeys(keys)) {
+            assertThat(Fixture.start(reading)).containsExactly(record);
+        }
+    }
+
+    @Test
+    void a_batch_may_have_hundreds_of_groups_and_be_larger_than_any_before() throws Exception {
+        List<Stored> large = new ArrayList<>();
+        for (int group = 1; group <= 200; group++) {
+            large.add(Stored.of(group, 1, 100));
+        }
+        large.add(Stored.of(1, 1, 270_000));
+        List<List<Stored>> batches = List.of(large, List.of(Stored.of(1, 2, 10)));
+        assertThat(Fixture.contents(Fixture.written(batches, 320 * 1024))).isEqualTo(Fixture.flat(batches));
+    }
+
+    /** The places are those of "Header of a batch" in docs/internals/storage.md. */
+    @Test
+    void the_header_of_a_batch_says_how_long_its_body_is_and_how_many_records_follow() throws Exception {
+        Fixture.start(storage);
+        int at = SegmentHeader.BYTES + (int) storage.durablePosition();
+        Stored.of(1, 1, 10).appendTo(storage);
+        Stored.of(1, 2, 10).appendTo(storage);
+        storage.sync();
+        ByteBuffer file = ByteBuffer.wrap(disk.bytes(disk.journals().get(0))).order(ByteOrder.LITTLE_ENDIAN);
+        assertThat(file.getInt(at + 20)).isEqualTo(file.getInt(at) - 24 - 4);
+        assertThat(file.getInt(at + 40)).isEqualTo(2);
+    }
+
+    @Test
+    void the_room_is_looked_at_when_a_segment_is_begun() throws Exception {
+        Fixture.start(storage);
+        Stored.of(1, 1, 5_000).appendTo(storage);
+        storage.sync();
+        disk.capacity = disk.used() + SEGMENT_BYTES;
+        Stored.of(1, 2, 5_000).appendTo(storage);
+        assertThat(storage.space().level()).isNotEqualTo(Level.PLENTY);
+    }
+
+    @Test
+    void a_write_that_takes_nothing_fails_and_names_the_segment() throws Exception {
+        Fixture.start(storage);
+        Stored.of(1, 1, 10).appendTo(storage);
+        disk.writeBytesMax = 0;
+        disk.writesFailFrom = disk.writes + 1;
+        assertThatThrownBy(storage::sync)
+                .hasMessageContainingAll(
+                        "IO_FAILED", "memory/" + disk.journals().get(0), "wrote nothing");
+    }
+
+    @Test
+    void a_start_marks_in_the_manifest_what_it_has_found() throws Exception {
+        Fixture.start(storage);
+        Stored.of(1, 1, 10).appendTo(storage);
+        storage.sync();
+        long end = storage.durablePosition();
+        storage.idle();
+        storage.close();
+        Fixture.start(storage);
+        CopiedFile file = new CopiedFile(disk, Manifest.FILE, Manifest.MAGIC, Manifest.FORMAT);
+        assertThat(Manifest.decode(file.read()).durable()).isGreaterThanOrEqualTo(end);
+    }
+
+    @Test
+    void many_groups_are_trimmed_at_once() throws Exception {
+        Fixture.start(storage);
+        assertThat(storage.trimsGroups()).isTrue();
+        storage.trimGroups(List.of(new GroupTrim(1, 5, 0, 0), new GroupTrim(2, 7, 0, 0)), 0);
+        assertThat(storage.trimmedUpTo(1)).isEqualTo(5);
+        assertThat(storage.trimmedUpTo(2)).isEqualTo(7);
+    }
+
+    @Test
+    void what_cannot_be_appended_or_trimmed_is_refused_and_the_journal_goes_on() throws Exception {
+        Fixture.start(storage);
+        long beyond = storage.durablePosition() + 1;
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> Stored.of(0, 1, 10).appendTo(storage));
+        assertThatIllegalArgumentException().isThrownBy(() -> storage.trim(1, 5, beyond, 0));
+        assertThatIllegalArgumentException().isThrownBy(() -> storage.trimGroups(List.of(), -1));
+        assertThat(storage.trimmedUpTo(1)).isZero();
+        Stored.of(1, 1, 10).appendTo(storage);
+        storage.sync();
+        assertThat(durable()).hasSize(1);
+    }
+}

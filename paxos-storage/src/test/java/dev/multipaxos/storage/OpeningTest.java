@@ -1,0 +1,131 @@
+package dev.multipaxos.storage;
+
+import static dev.multipaxos.storage.Fixture.FOUNDING;
+import static dev.multipaxos.storage.Fixture.NODE;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
+import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.storage.Fixture.Stored;
+import dev.multipaxos.storage.MemoryDisk.Survivors;
+import dev.multipaxos.storage.inspect.DirectoryVisitor;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SplittableRandom;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** A storage before its first record: its settings, its formatting, and what it says of its directory. */
+class OpeningTest {
+    private final MemoryDisk disk = new MemoryDisk();
+    private final FileStorage storage = Fixture.on(disk);
+
+    @AfterEach
+    void close() {
+        storage.close();
+    }
+
+    private FileStorage afterPowerLoss() {
+        return Fixture.on(disk.afterPowerLoss(Survivors.NOTHING, new SplittableRandom(1)));
+    }
+
+    @Test
+    void a_directory_that_was_formatted_outlives_a_loss_of_power() throws Exception {
+        long id = storage.open(NODE, FOUNDING).storageId();
+        try (FileStorage next = afterPowerLoss()) {
+            assertThat(next.node()).isEqualTo(NODE);
+            assertThat(next.open(NODE, FOUNDING).storageId()).isEqualTo(id);
+            assertThat(Fixture.replay(next)).isEmpty();
+        }
+    }
+
+    @Test
+    void formatting_that_ended_just_before_the_identity_is_done_again() throws Exception {
+        List<MemoryDisk> left = new ArrayList<>();
+        Runnable beforeTheIdentity = () -> left.add(disk.copy());
+        disk.beforeNextRename = () -> disk.beforeNextRename = beforeTheIdentity;
+        storage.open(NODE, FOUNDING);
+        assertThat(left.get(0).list()).contains(Manifest.FILE).doesNotContain(Owner.FILE);
+        assertThat(Fixture.contents(left.get(0))).isEmpty();
+    }
+
+    @Test
+    void what_is_required_outlives_a_loss_of_power() throws Exception {
+        Fixture.start(storage);
+        storage.require(Bytes.utf8("level 2"));
+        try (FileStorage next = afterPowerLoss()) {
+            next.open(NODE, FOUNDING);
+            assertThat(next.required()).isEqualTo(Bytes.utf8("level 2"));
+        }
+    }
+
+    @Test
+    void an_open_that_is_refused_names_the_directory_and_lets_it_go() throws Exception {
+        assertThat(Fixture.contents(disk)).isEmpty();
+        assertThatThrownBy(() -> storage.open(NODE + 1, FOUNDING)).hasMessageContaining("memory/ belongs to node");
+        assertThat(FileStorage.isInUse(disk)).isFalse();
+    }
+
+    /** A start leaves an encrypted segment of another life, also if that is empty. */
+    @Test
+    void an_old_manifest_is_noticed_though_the_segment_that_it_lacks_begins_where_its_own_does() throws Exception {
+        Keys keys = new Keys("2025");
+        try (FileStorage first = storage.withKeys(keys)) {
+            first.open(NODE, FOUNDING);
+        }
+        byte[] old = disk.bytes(Manifest.FILE).clone();
+        try (FileStorage second = storage.withKeys(keys)) {
+            Fixture.start(second);
+            Stored.of(1, 1, 10).appendTo(second);
+            second.sync();
+        }
+        disk.put(Manifest.FILE, old);
+        assertThatThrownBy(() -> storage.withKeys(keys).open(NODE, FOUNDING)).hasMessageContaining("is an old copy");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void it_says_whether_the_journal_was_read_past_the_page_cache(boolean past) throws Exception {
+        disk.readsPastCache = past;
+        Fixture.start(storage);
+        assertThat(storage.readsPastCache()).isEqualTo(past);
+    }
+
+    @Test
+    void a_call_out_of_order_says_what_is_wrong() throws Exception {
+        assertThatIllegalStateException()
+                .isThrownBy(() -> Fixture.replay(storage))
+                .withMessage("not opened");
+        assertThatIllegalStateException().isThrownBy(storage::scrubStep).withMessage("not replayed");
+        Fixture.start(storage);
+        assertThatIllegalStateException()
+                .isThrownBy(() -> Fixture.replay(storage))
+                .withMessage("replayed already");
+    }
+
+    @Test
+    void settings_are_taken_up_to_their_limits_and_no_further() {
+        int largest = FileStorage.SEGMENT_BYTES_MAX;
+        Duration day = Duration.ofDays(1);
+        assertThat(storage.withSegmentBytes(largest).withScrub(0, day).takesTwoThreads())
+                .isTrue();
+        assertThatIllegalArgumentException().isThrownBy(() -> storage.withSegmentBytes(largest + 4096));
+        assertThatIllegalArgumentException().isThrownBy(() -> storage.withScrub(-1, day));
+        assertThatIllegalArgumentException().isThrownBy(() -> storage.withScrub(1, Duration.ZERO));
+        assertThatIllegalArgumentException().isThrownBy(() -> storage.withScrub(1, day.negated()));
+    }
+
+    @Test
+    void tools_are_told_whether_a_directory_is_that_of_a_storage() throws Exception {
+        DirectoryVisitor visitor = (file, offset, what) -> {};
+        assertThat(FileStorage.inspect(disk, visitor)).isFalse();
+        assertThat(FileStorage.inspect(disk, new Keys(), visitor)).isFalse();
+        Fixture.start(storage);
+        assertThat(FileStorage.inspect(disk, new Keys(), visitor)).isTrue();
+    }
+}

@@ -1,0 +1,66 @@
+package dev.multipaxos.storage;
+
+import static dev.multipaxos.storage.Fixture.SEGMENT_BYTES;
+import static java.util.Objects.requireNonNull;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.multipaxos.storage.MemoryDisk.Survivors;
+import java.io.IOException;
+import java.util.SplittableRandom;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** The room that is set aside for a full disk. */
+class ReserveTest {
+    private static final int WHOLE_BYTES = SEGMENT_BYTES + Reserve.SMALL_BYTES;
+
+    private final MemoryDisk disk = new MemoryDisk();
+    private final Reserve reserve = new Reserve(disk, SEGMENT_BYTES);
+
+    private MemoryDisk durable() {
+        return disk.afterPowerLoss(Survivors.NOTHING, new SplittableRandom(1));
+    }
+
+    @Test
+    void it_is_durable_when_it_was_made_and_when_it_has_become_a_segment() throws IOException {
+        disk.put(Reserve.FILE + CopiedFile.TEMPORARY, new byte[10]);
+        reserve.make(() -> false);
+        assertThat(durable().list()).containsExactly(Reserve.FILE);
+        assertThat(durable().used()).isEqualTo(WHOLE_BYTES);
+
+        requireNonNull(reserve.become("segment", SEGMENT_BYTES)).close();
+        assertThat(durable().list()).containsExactly("segment");
+        assertThat(durable().used()).isEqualTo(SEGMENT_BYTES);
+    }
+
+    @Test
+    void one_that_is_given_up_or_cannot_be_written_leaves_nothing() throws IOException {
+        reserve.make(() -> true);
+        assertThat(disk.list()).isEmpty();
+        disk.capacity = WHOLE_BYTES - 1;
+        assertThatThrownBy(() -> reserve.make(() -> false)).isInstanceOf(IOException.class);
+        assertThat(disk.list()).isEmpty();
+        assertThat(reserve.isWhole()).isFalse();
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {SEGMENT_BYTES - 1, SEGMENT_BYTES, WHOLE_BYTES, WHOLE_BYTES + 1})
+    void a_start_keeps_one_that_was_made_for_segments_of_this_size(int bytes) throws IOException {
+        disk.put(Reserve.FILE, new byte[bytes]);
+        reserve.open();
+        assertThat(disk.used()).isEqualTo(bytes == SEGMENT_BYTES || bytes == WHOLE_BYTES ? bytes : 0);
+    }
+
+    @Test
+    void a_start_gives_room_back_only_if_the_small_files_lack_it() throws IOException {
+        disk.put(Reserve.FILE, new byte[WHOLE_BYTES]);
+        disk.capacity = WHOLE_BYTES + Reserve.SMALL_BYTES;
+        reserve.open();
+        assertThat(disk.used()).isEqualTo(WHOLE_BYTES);
+        disk.capacity--;
+        reserve.open();
+        assertThat(durable().used()).isEqualTo(SEGMENT_BYTES);
+    }
+}

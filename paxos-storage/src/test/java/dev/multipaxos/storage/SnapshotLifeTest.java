@@ -1,0 +1,236 @@
+package dev.multipaxos.storage;
+
+import static dev.multipaxos.storage.Fixture.FOUNDING;
+import static dev.multipaxos.storage.Fixture.NODE;
+import static dev.multipaxos.storage.Snapshots.commit;
+import static dev.multipaxos.storage.Snapshots.content;
+import static java.util.Objects.requireNonNull;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
+import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.multipaxos.spi.SnapshotStore;
+import dev.multipaxos.spi.StorageException;
+import dev.multipaxos.storage.MemoryDisk.Survivors;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.SplittableRandom;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** One snapshot from its first byte to its removal, and which others stay meanwhile. */
+class SnapshotLifeTest {
+    private final MemoryDisk disk = new MemoryDisk();
+    private final FileStorage storage = Fixture.on(disk);
+
+    @BeforeEach
+    void open() throws StorageException {
+        storage.open(NODE, FOUNDING);
+    }
+
+    @AfterEach
+    void close() {
+        storage.close();
+    }
+
+    private void restart() throws StorageException {
+        close();
+        open();
+    }
+
+    private SnapshotStore store() {
+        return storage.snapshots();
+    }
+
+    private SnapshotStore.Id counting(long slot) throws StorageException {
+        return commit(storage, 1, slot, content(slot, 100));
+    }
+
+    private SnapshotStore.Id tried(long slot) throws StorageException {
+        return store().createOnTrial(1, slot).commit();
+    }
+
+    private static List<String> files(MemoryDisk disk) {
+        return disk.list().stream().filter(name -> name.startsWith("snapshot-")).toList();
+    }
+
+    /** {@return the slot and the ending of each file} */
+    private static List<String> kinds(MemoryDisk disk) {
+        return files(disk).stream()
+                .map(name -> name.replaceAll("snapshot-\\d+-|-[0-9a-f]{16}", ""))
+                .toList();
+    }
+
+    private List<String> durable() {
+        return kinds(disk.afterPowerLoss(Survivors.NOTHING, new SplittableRandom(1)));
+    }
+
+    @Test
+    void a_commit_and_the_end_of_a_trial_are_durable_when_they_return() throws Exception {
+        SnapshotStore.Id first = tried(10);
+        assertThat(durable()).containsExactly("10.snap.trial");
+        store().settle(first);
+        assertThat(durable()).containsExactly("10.snap");
+        assertThat(store().dismiss(tried(20), false)).isTrue();
+        assertThat(durable()).containsExactly("10.snap", "20.snap.dismissed");
+    }
+
+    @Test
+    void one_that_is_settled_takes_the_place_of_the_one_before() throws Exception {
+        counting(10);
+        store().settle(tried(20));
+        assertThat(kinds(disk)).containsExactly("20.snap");
+    }
+
+    @Test
+    void one_on_trial_takes_the_place_of_those_on_trial_before_it_that_nobody_reads() throws Exception {
+        SnapshotStore.Id first = tried(10);
+        try (SnapshotStore.Reader reader = requireNonNull(store().open(first))) {
+            tried(20);
+            tried(20);
+            assertThat(kinds(disk)).containsExactly("10.snap.trial", "20.snap.trial");
+            SnapshotStore.verify(reader);
+        }
+    }
+
+    @Test
+    void a_trial_that_goes_no_further_than_one_that_counts_is_of_no_concern() throws Exception {
+        counting(10);
+        SnapshotStore.Id same = tried(10);
+        assertThat(store().onTrial(1)).isNull();
+        assertThat(store().dismiss(same, true)).isTrue();
+        assertThat(store().hasDismissed(1)).isFalse();
+        assertThat(store().hasFailed(1)).isFalse();
+    }
+
+    @Test
+    void one_on_trial_makes_room_for_the_next_only_if_one_that_counts_is_known_to_be_whole() throws Exception {
+        SnapshotStore.Id counts = counting(10);
+        tried(20);
+        restart();
+        store().create(1, 30).close();
+        assertThat(kinds(disk)).as("not read in this life").containsExactly("10.snap", "20.snap.trial");
+
+        Snapshots.read(storage, counts);
+        disk.unreadable = files(disk).get(0);
+        assertThatThrownBy(() -> store().open(counts)).hasMessageStartingWith("IO_FAILED");
+        store().create(1, 30).close();
+        assertThat(kinds(disk)).as("not readable now").containsExactly("10.snap", "20.snap.trial");
+
+        disk.unreadable = "";
+        assertThat(store().readAgain(1)).isEqualTo(counts);
+        store().create(1, 30).close();
+        assertThat(kinds(disk)).containsExactly("10.snap");
+        assertThat(disk.openFiles).isZero();
+    }
+
+    /** The sizes are those of "Snapshot file" in docs/internals/storage.md. */
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1})
+    void one_of_whole_chunks_has_no_more_of_them_and_replaces_an_older_one_when_it_was_read(int chunks)
+            throws Exception {
+        counting(4);
+        String older = files(disk).get(0);
+        byte[] bytes = disk.bytes(older).clone();
+        byte[] content = content(5, chunks * 65_536);
+        SnapshotStore.Id newer = commit(storage, 1, 5, content);
+        assertThat(disk.bytes(files(disk).get(0)).length).isEqualTo(64 + chunks * (65_536 + 4) + 24);
+
+        disk.put(older, bytes);
+        restart();
+        assertThat(Snapshots.read(storage, newer)).isEqualTo(content);
+        assertThat(kinds(disk)).containsExactly("5.snap");
+    }
+
+    @Test
+    void one_that_cannot_be_opened_for_a_moment_is_not_taken_for_missing() throws Exception {
+        SnapshotStore.Id id = counting(5);
+        String file = files(disk).get(0);
+        restart();
+        disk.unopenable = file;
+        assertThatThrownBy(() -> store().latest(1)).hasMessageContainingAll("IO_FAILED", file);
+        disk.unopenable = "";
+        assertThat(store().readAgain(1)).isEqualTo(id);
+
+        disk.unopenable = file;
+        assertThatThrownBy(() -> store().open(id)).hasMessageStartingWith("IO_FAILED");
+        assertThatThrownBy(() -> store().readAgain(1)).hasMessageStartingWith("IO_FAILED");
+        disk.unopenable = "";
+        assertThat(store().readAgain(1)).isEqualTo(id);
+    }
+
+    /** Whoever can write to the disk can make the checksum right, but not the chunk. */
+    @Test
+    void a_chunk_that_was_changed_without_the_key_counts_as_damaged() throws Exception {
+        storage.close();
+        try (FileStorage encrypted = storage.withKeys(new Keys("2025"))) {
+            encrypted.open(NODE, FOUNDING);
+            SnapshotStore.Id id = commit(encrypted, 1, 5, content(5, 100));
+            SnapshotName name = requireNonNull(SnapshotName.parse(files(disk).get(0)));
+            ByteBuffer chunk = SnapshotLayout.chunkBuffer().put(new byte[100 + ContentCipher.TAG_BYTES]);
+            new SnapshotLayout(Owner.cluster(FOUNDING), name, Keyring.NONE, null).finish(0, chunk);
+            chunk.get(disk.bytes(name.file()), 4_096, chunk.remaining());
+            assertThatThrownBy(() -> Snapshots.read(encrypted, id))
+                    .hasMessageContainingAll("DAMAGED", "somebody who does not have the key");
+        }
+    }
+
+    @Test
+    void those_of_a_group_that_has_left_go_when_nobody_reads_them() throws Exception {
+        SnapshotStore.Reader reader = requireNonNull(store().open(counting(10)));
+        tried(20);
+        commit(storage, 2, 7, content(7, 100));
+        store().remove(1);
+        assertThat(kinds(disk)).containsExactly("10.snap", "7.snap");
+        reader.close();
+        assertThat(kinds(disk)).containsExactly("7.snap");
+    }
+
+    @Test
+    void a_writer_that_is_closed_leaves_nothing_and_takes_nothing() throws Exception {
+        SnapshotStore.Writer writer = store().create(1, 5);
+        writer.write(new byte[10], 3, 7);
+        assertThat(writer.position()).isEqualTo(7);
+        writer.close();
+        assertThat(files(disk)).isEmpty();
+        assertThatIllegalStateException().isThrownBy(() -> writer.write(new byte[1], 0, 1));
+    }
+
+    @Test
+    void there_is_no_group_0_no_slot_0_and_no_read_of_nothing() throws Exception {
+        assertThatIllegalArgumentException().isThrownBy(() -> store().create(0, 1));
+        assertThatIllegalArgumentException().isThrownBy(() -> store().create(1, 0));
+        SnapshotStore.Reader reader = requireNonNull(store().open(counting(1)));
+        assertThatIllegalArgumentException().isThrownBy(() -> reader.read(0, 0));
+    }
+
+    @Test
+    void a_store_that_is_closed_does_not_touch_the_directory_which_another_may_have_by_now() throws Exception {
+        SnapshotStore store = store();
+        SnapshotStore.Reader reader = requireNonNull(store.open(counting(10)));
+        SnapshotStore.Id id = tried(20);
+        SnapshotStore.Writer writer = store.create(2, 5);
+        storage.close();
+        int operations = disk.operations;
+        List<ThrowingCallable> calls = List.of(
+                () -> store.create(1, 30),
+                () -> store.onTrial(1),
+                () -> store.settle(id),
+                () -> store.dismiss(id, true),
+                () -> store.latest(1),
+                () -> store.readAgain(1),
+                () -> store.open(id),
+                () -> store.remove(1),
+                () -> reader.read(0, 1),
+                () -> writer.write(new byte[1], 0, 1));
+        for (ThrowingCallable call : calls) {
+            assertThatThrownBy(call).isInstanceOf(StorageException.class).hasMessageContaining("closed");
+        }
+        assertThat(disk.operations).isEqualTo(operations);
+    }
+}
