@@ -33,10 +33,18 @@ class SnapshotCopiesTest {
 
         copies.step(91 * SECOND);
         assertThat(store.openReaders).isZero();
+        assertThat(copies.dueNanos()).isEqualTo(Long.MAX_VALUE);
     }
 
     @Test
     void whoever_wants_no_bytes_gets_one_and_ends_no_thread() {
         assertThat(copies.answer(part(0), 0).body().length()).isOne();
+    }
+
+    @Test
+    void a_copy_is_held_to_the_rate() {
+        assertThat(copies.answer(part(1_000), 0).status()).isEqualTo(Status.OK);
+        assertThat(copies.answer(part(1_000), SECOND / 2).status()).isEqualTo(Status.OVERLOADED);
+        assertThat(copies.answer(part(1_000), SECOND).status()).isEqualTo(Status.OK);
     }
 }

@@ -129,4 +129,15 @@ class SnapshotRetryTest {
         retry.step(retry.dueNanos());
         assertThat(host.installed).extracting(SnapshotStore.Id::slot).containsExactly(10L, 20L);
     }
+
+    @Test
+    void the_pauses_are_short_again_once_the_snapshot_is_restored() {
+        unread(20, false);
+        retry.step(PAUSE_NANOS_MIN);
+        assertThat(retry.dueNanos()).isEqualTo(3 * PAUSE_NANOS_MIN);
+        executed = 20;
+        retry.step(retry.dueNanos());
+        retry.begin(10 * PAUSE_NANOS_MIN);
+        assertThat(retry.dueNanos()).isEqualTo(11 * PAUSE_NANOS_MIN);
+    }
 }

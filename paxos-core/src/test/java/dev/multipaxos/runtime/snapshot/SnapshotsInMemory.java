@@ -24,6 +24,11 @@ final class SnapshotsInMemory implements SnapshotStore {
     private boolean spoilt; // and somebody knows it
     int openReaders;
     int openWriters;
+    boolean dismissed;
+    boolean restoreFailed;
+
+    @Nullable
+    Id tried; // the one that is on trial
 
     Id put(long slot, byte[] content) {
         CRC32C crc = new CRC32C();
@@ -41,6 +46,44 @@ final class SnapshotsInMemory implements SnapshotStore {
 
     @Override
     public Writer create(int group, long slot) throws StorageException {
+        return begin(slot, false);
+    }
+
+    @Override
+    public Writer createOnTrial(int group, long slot) throws StorageException {
+        return begin(slot, true);
+    }
+
+    @Override
+    public @Nullable Id onTrial(int group) {
+        return tried;
+    }
+
+    @Override
+    public void settle(Id id) {
+        tried = null;
+    }
+
+    @Override
+    public boolean dismiss(Id id, boolean failed) {
+        forget(id);
+        tried = null;
+        dismissed = true;
+        restoreFailed |= failed;
+        return true;
+    }
+
+    @Override
+    public boolean hasDismissed(int group) {
+        return dismissed;
+    }
+
+    @Override
+    public boolean hasFailed(int group) {
+        return restoreFailed;
+    }
+
+    private Writer begin(long slot, boolean onTrial) throws StorageException {
         failIfFull();
         openWriters++;
         ByteArrayOutputStream content = new ByteArrayOutputStream();
@@ -59,7 +102,13 @@ final class SnapshotsInMemory implements SnapshotStore {
             @Override
             public Id commit() {
                 openWriters--;
-                return put(slot, content.toByteArray());
+                Id before = tried;
+                if (before != null) {
+                    forget(before);
+                }
+                Id id = put(slot, content.toByteArray());
+                tried = onTrial ? id : null;
+                return id;
             }
 
             @Override
@@ -80,7 +129,10 @@ final class SnapshotsInMemory implements SnapshotStore {
         if (spoilt) {
             throw rotten();
         }
-        return ids.values().stream().reduce((one, later) -> later).orElse(null);
+        return ids.values().stream()
+                .filter(id -> !id.equals(tried))
+                .reduce((one, later) -> later)
+                .orElse(null);
     }
 
     private static StorageException rotten() {

@@ -1,0 +1,172 @@
+package dev.multipaxos.runtime.snapshot;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.multipaxos.SnapshotTransfer;
+import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.spi.SnapshotStore;
+import dev.multipaxos.wire.Edge;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/** Whom a member that needs a snapshot asks, for what, and when. */
+class SnapshotReceiverTest {
+    private static final long SECOND = 1_000_000_000;
+    private static final int PART = 1_000;
+    private static final int BYTES = 19_500;
+
+    private final SnapshotsInMemory theirs = new SnapshotsInMemory();
+    private final SnapshotStore.Id id = theirs.put(50, new byte[BYTES]);
+    private final Edge.SnapshotId name = TransferJob.named(id);
+    private final SnapshotsInMemory store = new SnapshotsInMemory();
+    private final NotingHost host = new NotingHost();
+    private long executed;
+    private long now = 100 * SECOND;
+    private final SnapshotReceiver receiver = new SnapshotReceiver(3, 1, store, PART, () -> executed, host, 0);
+
+    private void offer(int from, SnapshotStore.Id offered) {
+        receiver.onOffer(from, new Edge.SnapshotOffer(TransferJob.named(offered)), 50, now);
+    }
+
+    private void part(int from, long offset, byte[] bytes) {
+        receiver.onChunk(from, new Edge.SnapshotChunk(name, offset, Bytes.wrap(bytes)), now);
+    }
+
+    private void pass(long nanos) {
+        now += nanos;
+        receiver.step(now);
+    }
+
+    private Edge request(long offset, int bytes) {
+        return new Edge.SnapshotRequest(name, offset, bytes);
+    }
+
+    /** {@return the member from which a snapshot is being fetched; 0 if none is} */
+    private int provider() {
+        return receiver.view().stream().mapToInt(SnapshotTransfer::from).sum();
+    }
+
+    @Test
+    void an_offer_is_taken_when_nothing_was_executed_for_a_second_and_it_reaches_the_slot_that_is_needed() {
+        executed = 10;
+        offer(1, id);
+        now += SnapshotReceiver.STALLED_NANOS - 1;
+        offer(1, id);
+        now++;
+        offer(2, theirs.put(49, new byte[10]));
+        assertThat(provider()).isZero();
+        offer(1, id);
+        assertThat(provider()).isOne();
+    }
+
+    @Test
+    void more_and_more_parts_are_asked_for_ahead_each_once_and_none_beyond_the_end() {
+        offer(1, id);
+        List<Integer> ahead = new ArrayList<>();
+        for (int parts = 0; parts < 19; parts++) {
+            ahead.add(host.said.size() - parts);
+            part(1, (long) parts * PART, new byte[PART]);
+        }
+        assertThat(ahead).startsWith(1, 2, 4, 8, 8);
+        assertThat(host.said).hasSize(20).endsWith(request(19_000, 500));
+        assertThat(host.tenths).containsExactly(1, 2, 3, 4, 5, 6, 7, 8, 9);
+    }
+
+    @Test
+    void where_the_parts_of_the_provider_are_smaller_no_gap_is_left() {
+        offer(1, id);
+        part(1, 0, new byte[300]);
+        assertThat(host.said).containsExactly(request(0, PART), request(300, 300));
+    }
+
+    @Test
+    void what_has_not_come_is_asked_for_again_when_that_is_due() {
+        offer(1, id);
+        pass(receiver.dueNanos() - now - 1);
+        assertThat(host.said).hasSize(1);
+        pass(1);
+        assertThat(host.said).containsExactly(request(0, PART), request(0, PART));
+    }
+
+    @Test
+    void the_provider_hears_at_once_and_then_now_and_then_that_the_snapshot_is_being_restored() {
+        offer(1, id);
+        part(1, 0, new byte[BYTES]);
+        assertThat(host.toInstall).containsExactly(id);
+        pass(receiver.dueNanos() - now);
+        assertThat(host.said).endsWith(request(BYTES, 0), request(BYTES, 0));
+    }
+
+    @Test
+    void a_provider_is_left_for_another_when_it_has_been_silent_for_ten_seconds() {
+        offer(1, id);
+        offer(2, id);
+        pass(SnapshotReceiver.PROVIDER_NANOS_MAX - 1);
+        assertThat(provider()).isOne();
+        pass(1);
+        assertThat(provider()).isEqualTo(2);
+    }
+
+    @Test
+    void what_has_come_is_not_given_up_for_an_offer_that_is_old_or_of_no_use_any_more() {
+        offer(1, theirs.put(70, new byte[BYTES]));
+        offer(2, theirs.put(60, new byte[10]));
+        now += 25 * SECOND;
+        offer(4, id);
+        executed = 50;
+        pass(5 * SECOND);
+        assertThat(provider()).isOne();
+        assertThat(host.news).containsExactly("started 70");
+    }
+
+    @Test
+    void a_snapshot_that_is_gone_is_had_from_who_has_the_same_or_else_another_is_begun() {
+        SnapshotStore.Id other = theirs.put(60, new byte[10]);
+        offer(1, id);
+        offer(2, id);
+        offer(4, other);
+        receiver.onGone(1, new Edge.SnapshotGone(name), now);
+        assertThat(provider()).isEqualTo(2);
+        receiver.onGone(2, new Edge.SnapshotGone(name), now);
+        assertThat(provider()).isEqualTo(4);
+        receiver.onGone(4, new Edge.SnapshotGone(TransferJob.named(other)), now);
+        assertThat(host.news).containsExactly("started 50", "given up 50", "started 60", "given up 60");
+        assertThat(store.openWriters).isZero();
+
+        offer(1, id);
+        assertThat(provider()).isOne();
+    }
+
+    @Test
+    void all_whose_snapshot_was_wrong_are_avoided_for_a_minute() {
+        byte[] wrong = new byte[BYTES];
+        wrong[7] = 1;
+        for (int from = 1; from <= 2; from++) {
+            offer(from, id);
+            part(from, 0, wrong);
+        }
+        now += SnapshotReceiver.AVOIDED_NANOS - 1;
+        offer(1, id);
+        offer(2, id);
+        assertThat(provider()).isZero();
+        now++;
+        offer(1, id);
+        assertThat(provider()).isOne();
+    }
+
+    @Test
+    void the_pause_after_a_full_disk_doubles() {
+        store.full = true;
+        offer(1, id);
+        now += 5 * SECOND;
+        offer(1, id);
+        store.full = false;
+        now += 10 * SECOND - 1;
+        offer(1, id);
+        assertThat(provider()).isZero();
+        now++;
+        offer(1, id);
+        assertThat(provider()).isOne();
+    }
+}

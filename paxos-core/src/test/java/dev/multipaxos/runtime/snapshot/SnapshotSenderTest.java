@@ -1,0 +1,88 @@
+package dev.multipaxos.runtime.snapshot;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.multipaxos.spi.SnapshotStore;
+import dev.multipaxos.wire.Edge;
+import org.junit.jupiter.api.Test;
+
+/** What a member that has a snapshot answers to one that needs it. */
+class SnapshotSenderTest {
+    private static final long NOW = 100_000_000_000L;
+    private static final int PART = 1_000;
+
+    private final SnapshotsInMemory store = new SnapshotsInMemory();
+    private final SnapshotStore.Id id = store.put(50, new byte[20_000]);
+    private final NotingHost host = new NotingHost();
+    private SnapshotSender sender = sender(1L << 30);
+
+    private SnapshotSender sender(long rate) {
+        return new SnapshotSender(1, 1, store, new Throttle(rate, NOW), rate, 1 << 20, host);
+    }
+
+    private void request(SnapshotStore.Id of, long offset, int bytes) {
+        sender.onRequest(3, new Edge.SnapshotRequest(TransferJob.named(of), offset, bytes), NOW);
+        sender.step(NOW);
+    }
+
+    @Test
+    void a_snapshot_that_ends_at_the_missing_slot_is_offered_and_again_while_it_is_being_sent() {
+        sender.onMissing(3, 50);
+        request(id, 0, PART);
+        store.put(70, new byte[10]);
+        sender.onMissing(3, 50);
+        Edge offer = new Edge.SnapshotOffer(TransferJob.named(id));
+        assertThat(host.said).containsExactly(offer, offer);
+        assertThat(host.wanted).isEmpty();
+    }
+
+    @Test
+    void a_receiver_hears_that_a_damaged_snapshot_is_gone_and_another_is_asked_for_until_there_is_one() {
+        store.damaged = true;
+        request(id, 15_000, PART);
+        assertThat(host.said).containsExactly(new Edge.SnapshotGone(TransferJob.named(id)));
+        sender.onMissing(3, 9);
+        assertThat(host.wanted).containsExactly(true, true);
+    }
+
+    @Test
+    void a_snapshot_is_let_go_of_when_its_receiver_asks_for_another_or_falls_silent() {
+        request(id, 0, PART);
+        sender.onServed(3, 50, NOW);
+        assertThat(sender.view()).as("it still needs a slot of it").hasSize(1);
+
+        request(store.put(70, new byte[20_000]), 0, PART);
+        assertThat(store.openReaders).isOne();
+        sender.step(NOW + SnapshotSender.SILENT_NANOS_MAX);
+        assertThat(store.openReaders).isZero();
+        assertThat(host.news).containsExactly("started 50", "given up 50", "started 70", "given up 70");
+    }
+
+    @Test
+    void a_part_that_the_transport_has_not_taken_is_sent_after_a_pause() {
+        host.isFull = true;
+        request(id, 0, PART);
+        host.isFull = false;
+        long due = sender.dueNanos(NOW);
+        assertThat(due).isGreaterThan(NOW);
+        sender.step(due - 1);
+        assertThat(host.sent).isEmpty();
+        sender.step(due);
+        assertThat(host.sent).hasSize(1);
+    }
+
+    @Test
+    void at_a_low_rate_parts_are_small() {
+        sender = sender(16_000);
+        request(id, 0, 20_000);
+        assertThat(host.sent.get(0).bytes().length()).isEqualTo(2_000);
+    }
+
+    @Test
+    void the_listener_hears_of_each_tenth_once() {
+        for (int offset = 0; offset < 20_000; offset += PART) {
+            request(id, offset, PART);
+        }
+        assertThat(host.tenths).containsExactly(1, 2, 3, 4, 5, 6, 7, 8, 9);
+    }
+}

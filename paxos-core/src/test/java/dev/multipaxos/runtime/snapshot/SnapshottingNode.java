@@ -1,0 +1,265 @@
+package dev.multipaxos.runtime.snapshot;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.multipaxos.Codec;
+import dev.multipaxos.NodeListener;
+import dev.multipaxos.Retention;
+import dev.multipaxos.Snapshot;
+import dev.multipaxos.StateMachine;
+import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.core.Ballot;
+import dev.multipaxos.core.Record;
+import dev.multipaxos.core.Value;
+import dev.multipaxos.runtime.HeapSnapshots;
+import dev.multipaxos.runtime.calls.CallEvents;
+import dev.multipaxos.runtime.calls.CallOutcomes;
+import dev.multipaxos.runtime.calls.ClientOutcomes;
+import dev.multipaxos.runtime.calls.ProposalOutcomes;
+import dev.multipaxos.runtime.calls.SnapshotCall;
+import dev.multipaxos.runtime.execution.Applier;
+import dev.multipaxos.runtime.execution.Execution;
+import dev.multipaxos.runtime.execution.ExecutionEvents;
+import dev.multipaxos.runtime.execution.Interval;
+import dev.multipaxos.runtime.execution.ReadTask;
+import dev.multipaxos.runtime.execution.SnapshotRestorer;
+import dev.multipaxos.runtime.journal.JournalEvents;
+import dev.multipaxos.runtime.journal.JournalHost;
+import dev.multipaxos.runtime.journal.JournalJob;
+import dev.multipaxos.runtime.journal.JournalWriter;
+import dev.multipaxos.runtime.journal.Standing;
+import dev.multipaxos.runtime.loop.Mail;
+import dev.multipaxos.runtime.loop.Mailbox;
+import dev.multipaxos.runtime.loop.Meters;
+import dev.multipaxos.runtime.loop.Room;
+import dev.multipaxos.runtime.loop.TimeSource;
+import dev.multipaxos.runtime.session.SessionRules;
+import dev.multipaxos.runtime.session.Sessions;
+import dev.multipaxos.session.ClientSession;
+import dev.multipaxos.spi.DiskSpace;
+import dev.multipaxos.spi.DurableStorage;
+import dev.multipaxos.spi.SnapshotStore;
+import dev.multipaxos.spi.StorageException;
+import dev.multipaxos.wire.Edge;
+import java.io.InputStream;
+import java.lang.reflect.Proxy;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+
+/** The parts of a node that take its snapshots and trim its journal. The test's thread does the work of them all. */
+final class SnapshottingNode implements SnapshotEvents, ExecutionEvents {
+
+    /** A snapshot is due after 1,000 bytes, and a trial lasts for 1,500, or for 5,500 while none was restored. */
+    static final Retention RETENTION = Retention.defaults()
+            .withSnapshotEveryBytes(1_000)
+            .withKeepBytes(500)
+            .withUnprovedBytes(4_000);
+
+    static final Past NEW = new Past(Snapshots.View.NONE, 0, 0, 0, -1);
+
+    /** What the storage was told to let go of. */
+    record Trim(long upTo, long keepBytes) {}
+
+    /** A state machine without a state. */
+    static class Stateless implements StateMachine<Bytes, Bytes> {
+        @Override
+        public Bytes apply(Context at, Bytes command) {
+            return Bytes.EMPTY;
+        }
+
+        @Override
+        public Snapshot snapshot() {
+            return out -> {};
+        }
+
+        @Override
+        public void restore(InputStream in) {}
+    }
+
+    final List<Trim> trims = new ArrayList<>();
+    final List<Long> taken = new ArrayList<>(); // the slots, as the listener has heard them
+    final List<Long> installed = new ArrayList<>(); // the same
+    final SnapshotJob job;
+    long needed = Long.MAX_VALUE; // the lowest slot that a member needs behind the snapshot that it is being sent
+
+    private final Mailbox<SnapshottingNode> mailbox = new Mailbox<>(100);
+    private final Applier apply;
+    private final JournalJob journal;
+    private final Snapshots snapshots;
+    private long position = 10_000;
+
+    private final NodeListener listener = new NodeListener() {
+        @Override
+        public void snapshotTaken(long slot, long bytes) {
+            taken.add(slot);
+        }
+
+        @Override
+        public void snapshotInstalled(long slot) {
+            installed.add(slot);
+        }
+    };
+
+    SnapshottingNode(SnapshotStore store, Retention retention, Past past) {
+        this(store, retention, past, new Standing(), new Stateless());
+    }
+
+    SnapshottingNode(
+            SnapshotStore store, Retention retention, Past past, Standing standing, StateMachine<Bytes, Bytes> state) {
+        Meters meters = new Meters(1, TimeSource.SYSTEM);
+        Mailbox<CallEvents> calls = new Mailbox<>(100);
+        Execution<Bytes, Bytes> execution =
+                new Execution<>(state, Codec.bytes(), Codec.bytes(), new Sessions(SessionRules.STANDARD));
+        apply = new Applier(
+                execution,
+                new SnapshotRestorer(store, HeapSnapshots.FOUNDING, execution),
+                past.snapshot().slot(),
+                new CallOutcomes(
+                        new ProposalOutcomes(new ClientSession<>(SessionRules.STANDARD.window()), calls),
+                        new ClientOutcomes(1_000, calls)),
+                mailbox,
+                meters);
+        job = new SnapshotJob(1, HeapSnapshots.FOUNDING, store, mailbox, TimeSource.SYSTEM, meters);
+        JournalWriter writer = new JournalWriter(storage(), 1, standing, new Mailbox<JournalEvents>(100));
+        journal = JournalHost.onThread(writer, () -> {});
+        JournalTrim trim = new JournalTrim(1, retention, past, journal, this::lowestNeeded, slot -> {});
+        snapshots = new Snapshots(1, retention, past, apply, job, writer, trim, event -> event.accept(listener));
+    }
+
+    /** {@return the past of a node that begins with a snapshot, which it has read to its end} */
+    static Past restored(long slot, long trimmedUpTo) {
+        return new Past(new Snapshots.View(slot, 77), 0, trimmedUpTo, slot, -1);
+    }
+
+    private DurableStorage storage() {
+        Class<?>[] kinds = {DurableStorage.class};
+        return (DurableStorage) Proxy.newProxyInstance(kinds[0].getClassLoader(), kinds, (proxy, method, given) -> {
+            if (method.getName().equals("trim")) {
+                trims.add(new Trim((long) given[1], (long) given[3]));
+            }
+            return method.getName().equals("space") ? DiskSpace.PLENTY : (Object) position;
+        });
+    }
+
+    private long lowestNeeded(long from) {
+        return needed >= from ? needed : Long.MAX_VALUE;
+    }
+
+    long trimmedUpTo() {
+        return trims.stream().mapToLong(Trim::upTo).max().orElse(0);
+    }
+
+    void executeUpTo(long slot) {
+        for (long next = apply.executedUpTo() + 1; next <= slot; next++) {
+            apply.execute(next, Value.NO_OP);
+        }
+        runApplier();
+    }
+
+    /** The journal says that all slots up to this one are chosen. */
+    void vouchFor(long slot) throws StorageException {
+        journal.append(new Record.ChosenUpTo(slot), Ballot.ZERO);
+        writeJournal();
+    }
+
+    /** The journal grows, and the node does what is due. */
+    void grow(long bytes) throws StorageException {
+        position += bytes;
+        writeJournal();
+        sweep();
+    }
+
+    void sweep() throws StorageException {
+        snapshots.sweep();
+        work();
+    }
+
+    /** The application asks for a snapshot, of which nothing is done yet. */
+    CompletableFuture<Long> ask() {
+        Room room = new Room(10, 1_000);
+        assertThat(room.enter(1, 0)).isTrue();
+        SnapshotCall call = new SnapshotCall(1, room);
+        snapshots.ask(call);
+        return call.future();
+    }
+
+    /** Executes up to a slot, and has a snapshot of that taken. */
+    void snapshotAt(long slot) throws StorageException {
+        executeUpTo(slot);
+        CompletableFuture<Long> answer = ask();
+        work();
+        assertThat(answer).isCompletedWithValue(slot);
+    }
+
+    /** Does all that was begun, and what follows from it. */
+    void work() throws StorageException {
+        int turns = 0;
+        List<Mail<? super SnapshottingNode>> mail;
+        do {
+            assertThat(++turns).as("it comes to rest").isLessThan(10);
+            runApplier();
+            job.writeNext();
+            mail = mailbox.drain();
+            mail.forEach(letter -> letter.deliverTo(this));
+        } while (!mail.isEmpty());
+        writeJournal();
+    }
+
+    void runApplier() {
+        apply.handOver();
+        apply.work(Integer.MAX_VALUE);
+    }
+
+    private void writeJournal() throws StorageException {
+        journal.sync(0);
+        journal.write();
+        journal.sync();
+    }
+
+    @Override
+    public Snapshots snapshots() {
+        return snapshots;
+    }
+
+    @Override
+    public void onStored(long slot) {
+        snapshots.onStored(slot);
+    }
+
+    @Override
+    public void onUnchanged(long slot) {
+        snapshots.onUnchanged(slot);
+    }
+
+    @Override
+    public void onNotCaptured(long slot, RuntimeException why) {}
+
+    @Override
+    public void onSnapshotReceived(SnapshotStore.Id id) {}
+
+    @Override
+    public void onSaid(int to, Edge edge) {}
+
+    @Override
+    public void onNews(Consumer<NodeListener> event) {}
+
+    @Override
+    public void onNotAnswered(ReadTask read) {}
+
+    @Override
+    public void onOpenSessions(List<Long> ids) {}
+
+    @Override
+    public void onInterval(Interval interval) {}
+
+    @Override
+    public void onInstalled(SnapshotRestorer.Restored snapshot) {}
+
+    @Override
+    public void onKept(SnapshotRestorer.Restored snapshot) {}
+
+    @Override
+    public void onNotInstalled(SnapshotStore.Id id) {}
+}
