@@ -12,6 +12,8 @@ import dev.multipaxos.runtime.loop.Meters;
 import dev.multipaxos.runtime.loop.TimeSource;
 import dev.multipaxos.spi.StorageException;
 import dev.multipaxos.wire.Confirmed;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
@@ -33,7 +35,7 @@ class JournalJobTest {
 
     /** Stands still, but for the forces. */
     private static final class Clock implements TimeSource {
-        private long nanos;
+        private long nanos = TimeUnit.HOURS.toNanos(1);
 
         @Override
         public long nanoTime() {
@@ -111,7 +113,9 @@ class JournalJobTest {
         for (int i = 0; i < 100; i++) {
             assertThat(isWrittenOnLoop(job)).isFalse();
         }
-        clock.nanos += TimeUnit.MINUTES.toNanos(10);
+        clock.nanos += TimeUnit.MINUTES.toNanos(9);
+        assertThat(isWrittenOnLoop(job)).isFalse();
+        clock.nanos += TimeUnit.MINUTES.toNanos(1);
         assertThat(isWrittenOnLoop(job)).isTrue();
     }
 
@@ -239,6 +243,7 @@ class JournalJobTest {
         job.sync(1);
         assertThat(job.writer().durable()).isEqualTo(1);
         assertThat(host.told).containsExactly(1L);
+        assertThat(host.handOvers).as("others go on meanwhile").isOne();
         assertThat(journal.mailbox.hasMail()).as("the loop need not be told").isFalse();
 
         job.append(new Record.ChosenUpTo(5), PROMISED);
@@ -264,9 +269,12 @@ class JournalJobTest {
 
         job.append(new Record.ChosenUpTo(6), PROMISED);
         job.handOver();
+        journal.mailbox.heed();
         job.finish();
         assertThat(job.step()).isFalse();
         assertThat(journal.durable).isEqualTo(2);
+        assertThat(journal.mailbox.hasMail()).as("the loop is woken").isTrue();
+        assertThat(host.expirations).as("the loop was not held up").hasValue(0);
     }
 
     @Test
@@ -338,5 +346,33 @@ class JournalJobTest {
             assertThat(job.step()).isTrue();
         }
         assertThat(journal.idles).as("once a second it looks for room").isEqualTo(2);
+    }
+
+    @Test
+    void any_thread_sees_for_how_long_a_write_lasts() throws StorageException {
+        JournalJob job = job(OnLoop.NEVER);
+        List<Long> seen = new ArrayList<>();
+        clock.nanos = 1_001;
+        journal.atSync = () -> {
+            clock.nanos += 500;
+            seen.add(job.writingNanos());
+        };
+        assertThat(isWrittenOnLoop(job)).isFalse();
+        job.append(new Record.ChosenUpTo(1), PROMISED);
+        job.handOver();
+        assertThat(job.backlogBytes()).isPositive();
+        job.write();
+        job.sync();
+        job.idle();
+        assertThat(seen).containsExactly(500L, 500L);
+        assertThat(job.writingNanos()).isZero();
+    }
+
+    @Test
+    void what_the_loop_does_not_write_to_a_slow_disk_goes_to_the_thread_though_nobody_waits_for_it() {
+        JournalJob job = job(OnLoop.WHEN_CALM);
+        job.append(new Record.ChosenUpTo(5), PROMISED);
+        job.handOver();
+        assertThat(job.hasWork()).isTrue();
     }
 }

@@ -6,6 +6,7 @@ import dev.multipaxos.PaxosException.StorageRefused;
 import dev.multipaxos.core.Ballot;
 import dev.multipaxos.core.Record;
 import dev.multipaxos.core.Value;
+import dev.multipaxos.spi.DiskSpace;
 import dev.multipaxos.spi.StorageException;
 import dev.multipaxos.wire.Confirmed;
 import dev.multipaxos.wire.LeaseLimit;
@@ -90,5 +91,68 @@ class JournalWriterTest {
         assertThat(Requirement.decode(journal.required))
                 .isEqualTo(new Requirement(new Levels(1, 3, 0, 0), "an old copy", false));
         assertThat(journal.mailbox.drain()).containsExactly(new JournalWriter.RefusalKept(refused));
+    }
+
+    @Test
+    void a_refusal_is_kept_though_the_loop_says_nothing_more() throws StorageException {
+        StorageRefused refused = new StorageRefused(StorageRefused.Reason.OLD_COPY, "an old copy");
+        writer.refuse(refused);
+        writer.write();
+        assertThat(journal.mailbox.drain()).containsExactly(new JournalWriter.RefusalKept(refused));
+    }
+
+    @Test
+    void a_record_of_the_runtime_is_told_of_once() throws StorageException {
+        writer.noteNow(CONFIRMED, PROMISED);
+        write();
+        writer.sync(0);
+        write();
+        assertThat(journal.mailbox.drain()).containsExactly(new JournalWriter.Noted(CONFIRMED));
+    }
+
+    @Test
+    void the_loop_is_woken_when_more_is_durable_and_not_otherwise() throws StorageException {
+        append(new Record.ChosenUpTo(5));
+        write();
+        assertThat(journal.mailbox.hasMail()).as("nobody waits for it").isFalse();
+        assertThat(writer.writer().vouchedUpTo()).isZero();
+        writer.idle();
+        assertThat(journal.mailbox.hasMail()).isTrue();
+        assertThat(writer.writer().vouchedUpTo()).isEqualTo(5);
+
+        journal.mailbox.heed();
+        writer.idle();
+        assertThat(journal.mailbox.hasMail()).isFalse();
+
+        append(new Record.Promised(PROMISED));
+        writer.sync(2);
+        write();
+        assertThat(journal.mailbox.hasMail()).isTrue();
+        assertThat(writer.writer().position()).isEqualTo(2);
+    }
+
+    @Test
+    void the_room_on_the_disk_is_looked_at_after_a_force_and_while_nothing_is_written() throws StorageException {
+        journal.space = new DiskSpace(DiskSpace.Level.FULL, 10);
+        append(new Record.Promised(PROMISED));
+        writer.sync(1);
+        write();
+        assertThat(writer.writer().space().isFull()).isTrue();
+
+        journal.mailbox.heed();
+        journal.space = DiskSpace.PLENTY;
+        writer.idle();
+        assertThat(writer.writer().space().isFull()).isFalse();
+        assertThat(journal.mailbox.hasMail()).isTrue();
+    }
+
+    @Test
+    void what_is_kept_for_members_that_lag_does_not_reach_back_to_damage() throws StorageException {
+        for (int slot = 1; slot <= 5; slot++) {
+            append(new Record.Chosen(slot, Value.NO_OP));
+        }
+        writer.trim(5, 100, 3);
+        write();
+        assertThat(journal.trims).containsExactly("up to 5, said again above 0 of 5, kept 2");
     }
 }

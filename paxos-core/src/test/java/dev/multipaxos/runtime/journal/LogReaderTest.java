@@ -10,11 +10,15 @@ import dev.multipaxos.core.Value;
 import dev.multipaxos.runtime.loop.Mailbox;
 import dev.multipaxos.spi.DurableStorage;
 import dev.multipaxos.wire.RecordCodec;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.lang.reflect.Proxy;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 
 /** What is read from a journal for members that lag: never what was not chosen. */
 class LogReaderTest {
@@ -44,6 +48,7 @@ class LogReaderTest {
                     default -> throw new UnsupportedOperationException(method.getName());
                 }
             });
+    private long servedFrom;
     private int missing; // how often a member was left to the snapshots
     private final LogReader.Transfers transfers = new LogReader.Transfers() {
         @Override
@@ -52,7 +57,9 @@ class LogReaderTest {
         }
 
         @Override
-        public void onServed(int to, long fromSlot) {}
+        public void onServed(int to, long fromSlot) {
+            servedFrom = fromSlot;
+        }
     };
 
     private LogReader reader(SlotRanges lost, long silentUpTo) {
@@ -60,9 +67,16 @@ class LogReaderTest {
     }
 
     private void vote(long slot) {
-        Record record = new Record.Accepted(slot, BALLOT, Value.NO_OP);
-        byte[] head = RecordCodec.head(record).toArray();
-        journal.add(visitor -> visitor.record(1, RecordCodec.kind(record), slot, slot, Bytes.wrap(head)));
+        vote(slot, Value.NO_OP);
+    }
+
+    private void vote(long slot, Value value) {
+        Record record = new Record.Accepted(slot, BALLOT, value);
+        ByteArrayOutputStream out = new ByteArrayOutputStream();
+        out.writeBytes(RecordCodec.head(record).toArray());
+        out.writeBytes(RecordCodec.body(record).toArray());
+        Bytes whole = Bytes.wrap(out.toByteArray());
+        journal.add(visitor -> visitor.record(1, RecordCodec.kind(record), slot, slot, whole));
         journalEnd = Math.max(journalEnd, slot);
     }
 
@@ -101,5 +115,82 @@ class LogReaderTest {
         assertThat(served(reader, 4)).isOne();
         assertThat(served(reader, 5)).isZero();
         assertThat(served(reader, 6)).as("there may have been another record").isZero();
+    }
+
+    @Test
+    void the_last_slot_of_an_installed_snapshot_is_not_read_either() throws IOException {
+        vote(5);
+        assertThat(served(reader(SlotRanges.EMPTY, 5), 5)).isZero();
+    }
+
+    @Test
+    void damage_is_told_of_once_and_not_at_all_if_the_start_has_found_it() throws IOException {
+        journal.add(visitor -> visitor.damaged(1, 5, 6, 0, 0));
+        LogReader reader = reader(SlotRanges.EMPTY, 0);
+        assertThat(mailAfterRead(reader)).containsExactly(new DamageWatch.JournalDamaged(0));
+        assertThat(mailAfterRead(reader)).isEmpty();
+        assertThat(mailAfterRead(reader(SlotRanges.EMPTY.with(5, 6), 0))).isEmpty();
+    }
+
+    private List<Object> mailAfterRead(LogReader reader) throws IOException {
+        reader.read(2, 5, 9, 1_000);
+        assertThat(reader.serveNext()).isTrue();
+        return List.copyOf(mailbox.drain());
+    }
+
+    @Test
+    void as_many_values_are_read_as_fit_and_at_least_one() throws IOException {
+        List<Value> values = new ArrayList<>();
+        for (int slot = 1; slot <= 4; slot++) {
+            values.add(new Value.Batch(slot, Bytes.wrap(new byte[100])));
+            vote(slot, values.get(slot - 1));
+        }
+        LogReader reader = reader(SlotRanges.EMPTY, 0);
+        List<List<Value>> copies = new ArrayList<>();
+        for (int maxBytes : new int[] {1, 299, 300, 1_000}) {
+            assertThat(reader.copy(1, 9, maxBytes, copies::add)).isTrue();
+            assertThat(reader.serveNext()).isTrue();
+        }
+        assertThat(copies).containsExactly(values.subList(0, 1), values.subList(0, 2), values.subList(0, 3), values);
+    }
+
+    @Test
+    void who_wants_a_copy_is_told_when_the_queue_is_full() throws IOException {
+        LogReader reader = reader(SlotRanges.EMPTY, 0);
+        for (int slot = 1; slot <= 64; slot++) {
+            reader.read(2, slot, slot, 1_000);
+        }
+        assertThat(reader.copy(1, 9, 1_000, values -> {})).isFalse();
+        reader.finish();
+        assertThat(reader.serveNext()).isFalse();
+    }
+
+    @Test
+    void the_loop_is_woken_for_what_was_read_and_the_transfers_hear_how_far_the_member_is() throws IOException {
+        AtomicInteger wakes = new AtomicInteger();
+        mailbox.wakeBy(wakes::incrementAndGet);
+        vote(4);
+        assertThat(served(reader(SlotRanges.EMPTY, 0), 4)).isOne();
+        assertThat(wakes).hasValue(1);
+        assertThat(servedFrom).isEqualTo(4);
+    }
+
+    @Test
+    @Timeout(60)
+    void a_question_wakes_the_thread() throws Exception {
+        LogReader reader = reader(SlotRanges.EMPTY, 0);
+        FutureTask<Boolean> step = new FutureTask<>(reader::step);
+        Thread thread = new Thread(step);
+        thread.start();
+        try {
+            while (thread.isAlive() && thread.getState() != Thread.State.WAITING) {
+                Thread.onSpinWait();
+            }
+            reader.read(2, 4, 9, 1_000);
+            assertThat(step.get()).isTrue();
+            assertThat(missing).isOne();
+        } finally {
+            reader.finish();
+        }
     }
 }

@@ -2,6 +2,7 @@ package dev.multipaxos.runtime.journal;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.multipaxos.wire.Confirmed;
 import dev.multipaxos.wire.Contact;
 import dev.multipaxos.wire.Contacts;
 import dev.multipaxos.wire.Pinned;
@@ -33,5 +34,17 @@ class StandingTest {
         Standing next = new Standing();
         standing.notes().forEach(next::note);
         assertThat(next.contacts()).containsExactly(moved);
+    }
+
+    @Test
+    void a_storage_is_confirmed_by_its_record_alone_and_stays_so_at_a_trim() {
+        Standing standing = new Standing();
+        standing.note(new Pinned(2, 0xb2, 3, 300));
+        assertThat(standing.isConfirmed()).isFalse();
+        standing.note(new Confirmed(11));
+
+        Standing next = new Standing();
+        standing.notes().forEach(next::note);
+        assertThat(next.isConfirmed()).isTrue();
     }
 }

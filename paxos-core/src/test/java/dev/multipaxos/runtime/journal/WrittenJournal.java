@@ -21,6 +21,7 @@ final class WrittenJournal {
     int idles;
     boolean interrupted; // at a sync
     Bytes required = Bytes.EMPTY;
+    DiskSpace space = DiskSpace.PLENTY;
 
     @Nullable
     StorageException broken;
@@ -42,7 +43,7 @@ final class WrittenJournal {
                         return durable;
                     }
                     case "space" -> {
-                        return DiskSpace.PLENTY;
+                        return space;
                     }
                     case "trim" ->
                         trims.add("up to " + arguments[1] + ", said again above " + arguments[2] + " of " + durable
