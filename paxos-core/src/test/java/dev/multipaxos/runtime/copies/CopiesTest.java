@@ -214,4 +214,39 @@ class CopiesTest {
         own(60, 6);
         assertThat(stops).hasSize(1);
     }
+
+    @Test
+    void a_member_says_what_it_came_to() {
+        own(10, 5);
+        assertThat(said).containsExactly(interval(10, 5).digest(PROGRAM));
+    }
+
+    @Test
+    void the_first_other_answer_is_looked_for_in_what_a_member_says_that_disagrees() {
+        own(10, 6);
+        other(2, 10, 6);
+        other(3, 10, 6);
+        copies.onSaid(4, new CopyDigest(10, PROGRAM, 9, 7, Bytes.EMPTY, OptionalLong.empty()), nowNanos);
+        assertThat(named.get(0))
+                .contains("members differ in the answers of slots 1 to 10")
+                .contains("The first other answer is that to one of the commands in slots 1 to 10");
+    }
+
+    @Test
+    void states_are_compared_though_the_answers_are_the_same() {
+        for (long upTo = 10; upTo <= 20; upTo += 10) {
+            for (int node = 2; node <= 4; node++) {
+                copies.onSaid(node, withState(upTo, 10).digest(PROGRAM), nowNanos);
+            }
+            copies.onInterval(withState(upTo, upTo), nowNanos);
+        }
+        assertThat(stops).hasSize(1);
+        assertThat(stops.get(0))
+                .hasMessageContaining("the state behind slot 20: nodes [1] came to 14, [2, 3, 4] came to a")
+                .hasMessageNotContaining("other answer");
+    }
+
+    private static Interval withState(long upTo, long state) {
+        return new Interval(upTo - 9, upTo, 10, 5, Bytes.EMPTY, List.of(), OptionalLong.of(state));
+    }
 }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.multipaxos.PaxosException.StorageRefused;
 import dev.multipaxos.PaxosException.StorageRefused.Reason;
+import dev.multipaxos.runtime.HeapSnapshots;
 import dev.multipaxos.wire.Confirmed;
 import dev.multipaxos.wire.Edge;
 import dev.multipaxos.wire.FoundingRecord;
@@ -120,5 +121,15 @@ class FoundingWaitTest {
                     .hasMessageContaining("old copy")
                     .hasMessageContaining("Start the node with the original");
         }
+    }
+
+    @Test
+    void a_node_that_is_no_founder_stops_when_its_id_belongs_to_another_and_is_told_to_take_a_new_one() {
+        FoundingRecord founding = HeapSnapshots.FOUNDING;
+        NodeIdentity joined = NodeIdentity.of(4, founding, FoundingRecordCodec.encode(founding), STORAGE, 1, 1);
+        FoundingWait wait = new FoundingWait(joined, asked::add, true, ASK_NANOS, 0);
+        assertThat(wait.judge(refusal(Cause.ANOTHER_STORAGE)))
+                .hasMessageContaining("node id 4 belongs to another machine")
+                .hasMessageContaining("a new id");
     }
 }

@@ -132,6 +132,8 @@ class HandshakeTest {
         assertRefused(judgeLife(6, 9_000), "its life 7");
         assertRefused(judgeLife(8, 5_999), "position 6000");
         assertThat(judgeLife(7, 10)).isEqualTo(Verdict.peer(2)); // what that life began with is not known any more
+        assertThat(judgeLife(7, 20)).isEqualTo(Verdict.peer(2));
+        assertRefused(judgeLife(7, 78, 20), "another life 7");
     }
 
     @Test
@@ -208,7 +210,8 @@ class HandshakeTest {
         assertRefused(
                 judge(0, hello(2, other, 0xb2)),
                 "member 1 A:1 at node 2, a:1 at node 1. Both mean the same",
-                "addresses in lower case");
+                "addresses in lower case",
+                "start that version once");
     }
 
     @Test
@@ -291,6 +294,7 @@ class HandshakeTest {
                 .isEqualTo(2);
         assertThat(handshake.isLagging(2)).isFalse();
         assertThat(handshake.mayRequire(new Levels(1, 1, 0, 0))).isFalse();
+        assertThat(handshake.isLagging(2)).as("nothing has changed").isFalse();
         assertThat(handshake.judge(2, "two", greeting(2, 0xb2, 1, Levels.NONE)).node())
                 .isEqualTo(2);
 
@@ -312,6 +316,9 @@ class HandshakeTest {
         assertThat(handshake.lack(4))
                 .startsWith("node 4 runs version 1 of the application, and the cluster has gone on to version 2");
         assertThat(handshake.lack(2)).isEmpty();
+
+        handshake.judge(0, "four", greeting(4, 0xb4, 2, later));
+        assertThat(handshake.isLagging(4)).as("it was updated").isFalse();
     }
 
     @Test
@@ -386,5 +393,16 @@ class HandshakeTest {
         FoundingRecord other = new FoundingRecord(2, 1_024, 1 << 20, 4 << 20, "majority", 2, 2, MEMBERS);
         assertRefused(judge(0, hello(2, other, 0xb2)), "group 2", "group 1");
         assertRefused(handshake.judge(0, "10.0.0.7:5000", Bytes.utf8("GET / HTTP/1.1")), "cannot be read");
+    }
+
+    @Test
+    void who_was_removed_is_heard_again_whatever_it_can_read_so_that_it_learns_it() {
+        handshake.judge(3, "three", greeting(3, 0xc3, 1, Levels.NONE));
+        handshake.require(new Levels(1, 1, 0, 0));
+        assertThat(handshake.isLagging(3)).isTrue();
+        handshake.follow(Register.founded(Configuration.majority(1, 2, 3))
+                .after(9, new Value.Reconfigure(7, 0, Configuration.majority(1, 2)))
+                .after(19, new Value.Settled(9)));
+        assertThat(handshake.isLagging(3)).isFalse();
     }
 }

@@ -129,4 +129,20 @@ class RaisingTest {
         assertThat(Raising.raisedBy(new Message.Accept(ballot, 1, Value.NO_OP, 0)))
                 .isNull();
     }
+
+    @Test
+    void members_that_all_have_the_same_limits_need_no_room_beside_the_largest_value() {
+        Levels tight = new Levels(1, 0, (8 << 20) - 4_096, 8 << 20);
+        greets(2, 1, tight);
+        greets(3, 1, tight);
+        assertThat(next(raising(tight))).isEqualTo(tight);
+    }
+
+    @Test
+    void a_frame_that_has_just_the_room_is_enough() {
+        Levels lowest = new Levels(1, 0, (8 << 20) - (260 << 10), 8 << 20);
+        greets(2, 1, lowest);
+        greets(3, 1, lowest);
+        assertThat(next(raising(new Levels(1, 0, 16 << 20, 64 << 20)))).isEqualTo(lowest);
+    }
 }

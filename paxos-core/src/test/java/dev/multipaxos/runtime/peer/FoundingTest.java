@@ -1,0 +1,58 @@
+package dev.multipaxos.runtime.peer;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.spi.Transport.Verdict;
+import dev.multipaxos.wire.FoundingRecord;
+import dev.multipaxos.wire.FoundingRecord.Founder;
+import dev.multipaxos.wire.FoundingRecordCodec;
+import dev.multipaxos.wire.HelloCodec;
+import dev.multipaxos.wire.Pinned;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/** How what two members were founded with is compared. */
+class FoundingTest {
+    private static final List<Founder> MEMBERS = List.of(new Founder(1, "a:1"), new Founder(2, "b:2"));
+    private static final FoundingRecord FOUNDING = new FoundingRecord(1, 64, 1_000, 4_000, "majority", 2, 2, MEMBERS);
+
+    @Test
+    void limits_are_raised_if_neither_is_lower_and_all_else_is_the_same() {
+        assertThat(raises(FOUNDING.withLimits(1_001, 4_000))).isTrue();
+        assertThat(raises(FOUNDING.withLimits(1_000, 4_001))).isTrue();
+        assertThat(raises(FOUNDING.withLimits(999, 8_000))).isFalse();
+        assertThat(raises(FOUNDING.withLimits(2_000, 3_999))).isFalse();
+        FoundingRecord otherAlpha = new FoundingRecord(1, 32, 2_000, 8_000, "majority", 2, 2, MEMBERS);
+        assertThat(raises(otherAlpha)).isFalse();
+    }
+
+    private static boolean raises(FoundingRecord other) {
+        return Founding.raisesLimits(FOUNDING, other);
+    }
+
+    @Test
+    void all_that_differs_is_named_with_both_values() {
+        FoundingRecord.Origin past = new FoundingRecord.Origin(0xf, 0xc, 9, 1, false);
+        FoundingRecord other = new FoundingRecord(2, 64, 2_000, 8_000, "majority", 2, 2, MEMBERS);
+        assertThat(Founding.differences(FOUNDING, "here", other.withOrigin(past), "there"))
+                .contains("group 1 here, 2 there")
+                .contains("Limits.valueBytes 1000 here, 2000 there")
+                .contains("Limits.frameBytes 4000 here, 8000 there")
+                .contains("the past none here, restored from cluster c up to slot 9");
+    }
+
+    @Test
+    void a_member_of_another_cluster_with_the_id_of_a_known_one_is_not_told_that_it_has_lost_its_memory() {
+        Handshake handshake = new Handshake(identity(1, FOUNDING));
+        handshake.pinned(new Pinned(2, 0xb2, 1, 0));
+        NodeIdentity stranger = identity(2, FOUNDING.withLimits(999, 4_000));
+        Verdict verdict = handshake.judge(2, "two", HelloCodec.encode(stranger.hello(1, 0, 0)));
+        assertThat(verdict.refusal()).contains("founded differently").doesNotContain("earlier version");
+        assertThat(verdict.answer()).as("it is not refused for ever").isEqualTo(Bytes.EMPTY);
+    }
+
+    private static NodeIdentity identity(int node, FoundingRecord founding) {
+        return NodeIdentity.of(node, founding, FoundingRecordCodec.encode(founding), node, 1, 1);
+    }
+}
