@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.multipaxos.NodeStatus;
 import dev.multipaxos.NodeStatusBuilder;
+import dev.multipaxos.spi.DiskSpace;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -49,5 +50,11 @@ class HealthLogTest {
         assertThat(pass(600)).isEmpty();
         status = NodeStatus.builder().role(NodeStatus.Role.STOPPED);
         assertThat(pass(600)).isEmpty();
+    }
+
+    @Test
+    void what_does_not_keep_a_node_from_its_work_is_not_given_as_a_reason() {
+        status = status.leader(0).disk(new DiskSpace(DiskSpace.Level.LOW, 5, ""));
+        assertThat(pass(11)).singleElement().asString().contains("no leader").doesNotContain("disk has room");
     }
 }

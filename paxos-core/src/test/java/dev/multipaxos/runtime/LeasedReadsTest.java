@@ -45,6 +45,7 @@ import dev.multipaxos.spi.Transport;
 import dev.multipaxos.wire.ReadTerms.Guarantee;
 import java.io.InputStream;
 import java.lang.reflect.Proxy;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -265,5 +266,51 @@ class LeasedReadsTest {
         apply.work(10);
         assertThat(read).isNotDone();
         assertThat(clock.isHeld()).isFalse();
+    }
+
+    @Test
+    void a_state_that_was_just_confirmed_answers_a_read_that_takes_some_age_without_asking() {
+        nanos += 90;
+        CompletableFuture<Integer> confirmed = read();
+        turn();
+        confirm();
+        apply.work(10);
+        assertThat(confirmed).isDone();
+        assertThat(room.enter(1, 0)).isTrue();
+        ReadCall<Integer> call = new ReadCall<>(room, Freshness.within(Duration.ofSeconds(1)), at -> 7, Long.MAX_VALUE);
+        reads.add(call.terms().guarantee(), call);
+        turn();
+        apply.work(10);
+        assertThat(call.future()).isCompletedWithValue(7);
+        assertThat(reads.isAsking()).isFalse();
+        assertThat(mailbox.drain()).as("no read comes back").isEmpty();
+    }
+
+    @Test
+    void a_read_that_was_answered_is_not_confirmed_when_the_lease_has_ended() {
+        CompletableFuture<Integer> read = read();
+        turn();
+        apply.work(10);
+        assertThat(read).isDone();
+        nanos += 90;
+        turn();
+        assertThat(reads.isAsking()).isFalse();
+    }
+
+    @Test
+    void what_a_query_throws_under_a_lease_ends_its_read() {
+        assertThat(room.enter(1, 0)).isTrue();
+        ReadCall<Integer> call = new ReadCall<>(
+                room,
+                Freshness.of(Consistency.LEASE),
+                at -> {
+                    throw new IllegalStateException("no such key");
+                },
+                Long.MAX_VALUE);
+        reads.add(call.terms().guarantee(), call);
+        turn();
+        apply.work(10);
+        assertThat(call.future()).isCompletedExceptionally();
+        assertThat(mailbox.drain()).isEmpty();
     }
 }

@@ -123,6 +123,7 @@ class BatcherTest {
         ProposeCall<Bytes> call = call();
         batcher.add(command(10), call);
         call.expire();
+        assertThat(batcher.propose(driver, 0)).isFalse();
         turn();
         disk.settle();
         assertThat(executed).isEmpty();
@@ -281,5 +282,61 @@ class BatcherTest {
     @Timeout(60)
     void a_command_that_is_in_a_slot_is_not_kept_here_too() {
         Garbage.await(addAndPropose());
+    }
+
+    private void fillPipeline() {
+        for (int slot = 0; slot < Batcher.SLOTS_IN_FLIGHT; slot++) {
+            batcher.add(command(10), null);
+            turn();
+        }
+    }
+
+    @Test
+    void a_batch_is_full_to_the_byte_whatever_was_taken_out_before() throws Exception {
+        int half = BATCH_BYTES / 2 - Commands.OVERHEAD_BYTES;
+        fillPipeline();
+        ProposeCall<Bytes> call = call();
+        batcher.add(command(BATCH_BYTES), call);
+        call.expire();
+        batcher.add(command(half), null);
+        batcher.forgetEnded();
+        assertThat(batcher.propose(driver, 0)).as("half a batch waits").isFalse();
+        batcher.add(command(half), null);
+        assertThat(batcher.propose(driver, 0)).isTrue();
+        batcher.add(command(10), null);
+        assertThat(batcher.propose(driver, 0)).as("the next one has only begun").isFalse();
+        driver.endTurn();
+        disk.settle();
+        assertThat(executedCounts()).containsExactly(1, 1, 1, 1, 2);
+    }
+
+    @Test
+    void what_was_thrown_away_is_not_proposed_and_nor_is_a_renewal() {
+        batcher.add(command(10), null);
+        batcher.onOpenSessions(List.of(7L));
+        batcher.clear();
+        assertThat(batcher.propose(driver, 0)).isFalse();
+    }
+
+    @Test
+    void a_timer_that_is_due_gets_a_batch_that_says_the_time_unless_a_command_does() throws Exception {
+        long[] millis = {1_700_000_000_000L};
+        long[] timer = {millis[0] + 10};
+        Batcher timed = new Batcher(
+                BATCH_BYTES, room, new StampClock(() -> millis[0], () -> millis[0], () -> 0, () -> timer[0], () -> {}));
+        assertThat(timed.propose(driver, -20_000_000)).isFalse();
+        millis[0] += 10;
+        assertThat(timed.propose(driver, -10_000_000)).isTrue();
+        millis[0] += 10;
+        timer[0] += 10;
+        timed.add(command(10), null);
+        timed.add(command(10), null);
+        assertThat(timed.propose(driver, 0)).isTrue();
+        driver.endTurn();
+        disk.settle();
+        assertThat(executedCounts()).containsExactly(1, 2);
+        assertThat(executed)
+                .extracting(value -> ((Value.Batch) value).stampMillis())
+                .containsExactly(millis[0] - 10, millis[0]);
     }
 }

@@ -31,4 +31,11 @@ class ConfirmedTest {
         assertThat(confirmed.isYounger(Long.MAX_VALUE)).isFalse();
         assertThat(confirmed.tooOld(5)).contains("never confirmed since its start");
     }
+
+    @Test
+    void an_answer_to_an_older_question_does_not_count_on_a_clock_above_zero_either() {
+        confirmed.note(9, 70);
+        confirmed.note(8, 60);
+        assertThat(confirmed.slot()).isEqualTo(9);
+    }
 }

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.multipaxos.Codec;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.runtime.loop.Room;
+import java.util.ArrayList;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class ForwardedTest {
@@ -54,5 +56,19 @@ class ForwardedTest {
         assertThat(forwarded.add(call())).isFalse();
         forwarded.clear();
         sent();
+    }
+
+    @Test
+    void what_has_ended_makes_room_once_and_what_is_sent_to_the_next_leader_counts_again() {
+        sent().expire();
+        List<ProposeCall<Bytes>> open = new ArrayList<>();
+        for (int i = 0; i < 8; i++) {
+            forwarded.forgetEnded();
+            open.add(sent());
+        }
+        assertThat(forwarded.add(call())).isFalse();
+        forwarded.clear();
+        assertThat(open).allMatch(forwarded::add);
+        assertThat(forwarded.add(call())).isFalse();
     }
 }

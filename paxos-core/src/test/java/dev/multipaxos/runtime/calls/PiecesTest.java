@@ -7,6 +7,7 @@ import dev.multipaxos.wire.Command;
 import dev.multipaxos.wire.CommandReader;
 import dev.multipaxos.wire.Commands;
 import dev.multipaxos.wire.WireException;
+import java.util.Collections;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -64,5 +65,12 @@ class PiecesTest {
         assertThat(pieces.count()).isEqualTo(4);
         assertThat(pieces.refused()).containsExactly(new Pieces.Refused(5, 4, "it is too large"));
         assertThat(pieces.sessions()).containsExactly(5L, 6L);
+    }
+
+    @Test
+    void every_piece_is_as_full_as_the_first_one() throws WireException {
+        Bytes frame = Commands.encode(Collections.nCopies(6, command(1, 100)));
+        Pieces pieces = Pieces.of(new CommandReader(frame), frame.length() / 3, command -> null);
+        assertThat(pieces.pieces()).extracting(Pieces.Piece::count).containsExactly(2, 2, 2);
     }
 }

@@ -24,7 +24,7 @@ class StatusTextTest {
 
     @Test
     void everything_that_a_status_says_arrives() throws Exception {
-        NodeStatusBuilder builder = NodeStatus.builder().members(List.of(1, 2, 9), false);
+        NodeStatusBuilder builder = NodeStatus.builder().members(List.of(1, 2, 9), true);
         int next = 2;
         for (Method setter : NodeStatusBuilder.class.getDeclaredMethods()) {
             if (setter.getReturnType() == NodeStatusBuilder.class && !OTHERWISE.contains(setter.getName())) {
@@ -44,7 +44,7 @@ class StatusTextTest {
         Object value = type == int.class ? (Object) number : type == long.class ? (Object) (1000L + number) : null;
         if (value == null) {
             value = switch (type.getSimpleName()) {
-                case "boolean" -> number % 2 == 0;
+                case "boolean" -> true;
                 case "Role" -> NodeStatus.Role.CANDIDATE;
                 case "Ballot" -> new Ballot(number, 3);
                 case "Duration" -> Duration.ofMillis(number);
@@ -67,6 +67,7 @@ class StatusTextTest {
 
         assertThat(read.node()).isEqualTo(3);
         assertThat(read.isLeader()).isTrue();
+        assertThat(read.log().rebuilding()).isFalse();
         assertThat(read.membership().members()).isEmpty();
         assertThatThrownBy(() -> StatusText.read("nonsense")).hasMessageContaining("nonsense");
     }

@@ -37,4 +37,11 @@ class AgreedLevelsTest {
         assertThatThrownBy(() -> levels.raise(10, Bytes.utf8("version 3")))
                 .hasMessageContaining("slot 10 is chosen, but its levels cannot be read");
     }
+
+    @Test
+    void only_what_is_lacking_is_named() {
+        assertThat(levels.lack(new Levels(1, 7, 3 << 20, 8 << 20)))
+                .startsWith("runs with Limits.frameBytes")
+                .doesNotContain("; it ");
+    }
 }

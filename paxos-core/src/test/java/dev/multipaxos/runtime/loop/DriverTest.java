@@ -26,6 +26,7 @@ class DriverTest {
                 new Replica(2, Configuration.majority(1, 2, 3), Parameters.DEFAULT, Durable.EMPTY), this, this, this);
         final List<Message> sent = new ArrayList<>();
         final List<Long> syncs = new ArrayList<>();
+        final List<String> flushes = new ArrayList<>();
         int appended;
 
         void accept(long slot) {
@@ -50,7 +51,9 @@ class DriverTest {
         }
 
         @Override
-        public void flush() {}
+        public void flush() {
+            flushes.add(sent.size() + " sent, " + syncs.size() + " syncs");
+        }
 
         @Override
         public void execute(long slot, Value value) {}
@@ -144,5 +147,16 @@ class DriverTest {
         second.driver.endTurn();
         assertThat(second.sent).hasSize(1).first().isInstanceOf(Message.Accepted.class);
         assertThat(second.driver.held()).isEqualTo(Driver.Held.NOTHING);
+    }
+
+    @Test
+    void what_needs_no_disk_is_pushed_before_the_sync_and_a_vote_at_the_end_of_its_turn() {
+        Follower follower = new Follower();
+        follower.accept(1);
+        follower.driver.endTurn();
+        assertThat(follower.flushes).startsWith("0 sent, 0 syncs");
+        follower.driver.durable(follower.appended);
+        follower.driver.endTurn();
+        assertThat(follower.flushes).endsWith("1 sent, 1 syncs");
     }
 }

@@ -148,4 +148,20 @@ class MailboxTest {
         mailbox.await(60_000_000_000L);
         assertThat(mailbox.drain()).isEmpty();
     }
+
+    @Test
+    void a_poke_wakes_a_loop_that_is_woken_in_its_own_way() {
+        List<String> woken = new ArrayList<>();
+        mailbox.wakeBy(() -> woken.add("woken"));
+        mailbox.poke();
+        assertThat(woken).hasSize(1);
+    }
+
+    @Test
+    void what_waits_and_what_the_loop_is_at_fill_a_part_together() {
+        add(Part.MEMBERS, 150);
+        mailbox.drain();
+        assertThat(add(Part.MEMBERS, 150)).isTrue();
+        assertThat(add(Part.MEMBERS, 1)).isFalse();
+    }
 }

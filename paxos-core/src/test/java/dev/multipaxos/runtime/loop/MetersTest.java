@@ -100,8 +100,9 @@ class MetersTest {
         meters.add(meter);
         meters.forced(meters.force());
         meters.forced(meters.force());
+        meters.forced(meters.force());
         meters.tellForces();
-        assertThat(told).hasSize(2);
+        assertThat(told).hasSize(3);
         assertThat(Thread.interrupted()).isFalse();
     }
 }

@@ -3,6 +3,7 @@ package dev.multipaxos.runtime.session;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.multipaxos.DurableStateMachine;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.wire.SnapshotPart;
 import dev.multipaxos.wire.WireException;
@@ -144,5 +145,76 @@ class SessionTableTest {
             assertThatThrownBy(() -> sessions.restore(header(table), cut)).isInstanceOf(WireException.class);
         }
         assertThat(written(sessions.capture())).isEqualTo(good);
+    }
+
+    private static Sessions withAnswers(long... sequences) {
+        Sessions sessions = new Sessions(RULES);
+        sessions.track();
+        sessions.beginBatch(1, 100);
+        long session = sessions.open();
+        for (long sequence : sequences) {
+            sessions.answer(session, sequence, Bytes.utf8("answer"));
+        }
+        return sessions;
+    }
+
+    @Test
+    void a_table_that_is_restored_keeps_nothing_of_what_it_was() throws IOException {
+        Sessions original = withAnswers(1, 2);
+        SessionTable table = original.capture();
+        for (boolean isFromEntries : new boolean[] {false, true}) {
+            Sessions other = new Sessions(RULES);
+            other.beginBatch(7, 50);
+            other.answer(other.open(), 1, Bytes.EMPTY);
+            if (isFromEntries) {
+                other.restore(original.takeAll());
+            } else {
+                other.restore(header(table), new ByteArrayInputStream(written(table)));
+            }
+            assertThat(other.ids()).isEqualTo(original.ids());
+            assertThat(other.answerBytes()).isEqualTo(original.answerBytes());
+            assertThat(other.logTimeMillis()).isEqualTo(100);
+        }
+    }
+
+    @Test
+    void a_store_is_given_what_a_slot_has_changed_and_behind_a_snapshot_nothing_of_the_table_before()
+            throws IOException {
+        Sessions sessions = withAnswers(1);
+        assertThat(sessions.takeChanges())
+                .as("the time, the session, the answer")
+                .hasSize(3);
+        assertThat(sessions.takeChanges()).as("the time").hasSize(1);
+        sessions.open();
+        sessions.restore(header(new SessionTable(100, List.of())), new ByteArrayInputStream(new byte[0]));
+        assertThat(sessions.takeAll()).as("the time").hasSize(1);
+    }
+
+    @Test
+    void an_answer_that_comes_twice_or_lies_beyond_the_window_is_refused() throws IOException {
+        for (long second : new long[] {1, 1L + RULES.window()}) {
+            ByteArrayOutputStream out = new ByteArrayOutputStream();
+            SessionTable.write(new SnapshotPart.Session(7, 100, 1, 2), out);
+            SessionTable.write(new SnapshotPart.Answer(1, Bytes.EMPTY), out);
+            SessionTable.write(new SnapshotPart.Answer(second, Bytes.EMPTY), out);
+            assertThatThrownBy(() -> new Sessions(RULES)
+                            .restore(
+                                    new SnapshotPart.Header(1, 100, 0, 1, 1),
+                                    new ByteArrayInputStream(out.toByteArray())))
+                    .hasMessageContaining("has an answer to command " + second);
+        }
+        List<DurableStateMachine.Entry> entries =
+                withAnswers(1L + RULES.window()).takeAll();
+        assertThatThrownBy(() -> new Sessions(RULES).restore(entries))
+                .hasMessageContaining("has an answer to command 65");
+    }
+
+    /** Where the bound lies is a part of what is replicated. */
+    @Test
+    void answers_may_have_exactly_as_many_bytes_as_the_rules_say() {
+        Sessions sessions = new Sessions(RULES);
+        sessions.beginBatch(1, 100);
+        sessions.answer(sessions.open(), 1, Bytes.wrap(new byte[2_000 - Sessions.ANSWER_OVERHEAD_BYTES]));
+        assertThat(sessions.answerBytes()).isEqualTo(RULES.answerBytesMax());
     }
 }

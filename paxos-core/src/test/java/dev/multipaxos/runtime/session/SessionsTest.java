@@ -339,7 +339,7 @@ class SessionsTest {
         sessions.track();
         batch(0);
         long session = sessions.open();
-        for (long sequence = floor; sequence < floor + 16; sequence++) {
+        for (long sequence = floor; sequence < floor + 20; sequence++) {
             execute(session, sequence, floor);
         }
         sessions.takeChanges();

@@ -1,0 +1,112 @@
+package dev.multipaxos.runtime.calls;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.multipaxos.Codec;
+import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.runtime.calls.ClientOutcomes.ClientReply;
+import dev.multipaxos.runtime.loop.Mail;
+import dev.multipaxos.runtime.loop.Mailbox;
+import dev.multipaxos.runtime.session.SessionRules;
+import dev.multipaxos.session.ClientSession;
+import dev.multipaxos.wire.ClientCodec;
+import dev.multipaxos.wire.ClientMessage.Result;
+import dev.multipaxos.wire.ClientMessage.Results;
+import dev.multipaxos.wire.ClientMessage.Status;
+import dev.multipaxos.wire.Command;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/** What a client reads in the frames that tell it how its commands have ended. */
+class ClientResultsTest {
+    private static final long SESSION = 5;
+    private static final int FRAME_BYTES = 1_000;
+    private static final int ANSWER_BYTES_MAX = FRAME_BYTES - ClientOutcomes.RESULT_OVERHEAD_BYTES;
+
+    private final Mailbox<CallEvents> mailbox = new Mailbox<>(1 << 20);
+    private final ClientOutcomes clients = new ClientOutcomes(FRAME_BYTES, mailbox);
+    private final CallOutcomes outcomes = new CallOutcomes(
+            new ProposalOutcomes(new ClientSession<>(SessionRules.STANDARD.window()), mailbox), clients);
+
+    private void answer(long session, long sequence, int bytes) {
+        outcomes.ended(
+                CommandAt.of(new Command(Command.Kind.APPLY, session, sequence, 1, Bytes.EMPTY)),
+                Status.OK,
+                Bytes.wrap(new byte[bytes]));
+    }
+
+    private List<Results> flushed() throws IOException {
+        outcomes.flush();
+        List<Results> frames = new ArrayList<>();
+        for (Mail<? super CallEvents> mail : mailbox.drain()) {
+            ClientReply reply = (ClientReply) mail;
+            ByteArrayOutputStream frame = new ByteArrayOutputStream();
+            frame.write(reply.head().toArray());
+            frame.write(reply.body().toArray());
+            assertThat(frame.size()).isLessThanOrEqualTo(FRAME_BYTES);
+            frames.add((Results) ClientCodec.decode(Bytes.wrap(frame.toByteArray())));
+        }
+        return frames;
+    }
+
+    @Test
+    void a_frame_names_the_slot_of_its_answers_and_wakes_the_loop() throws IOException {
+        List<String> woken = new ArrayList<>();
+        mailbox.wakeBy(() -> woken.add("woken"));
+        clients.watch(SESSION, 9);
+        outcomes.executes(12);
+        answer(SESSION, 1, 0);
+        answer(SESSION + 1, 1, 0); // nobody waits for it here
+        assertThat(flushed()).containsExactly(new Results(List.of(new Result(SESSION, 1, Status.OK, Bytes.EMPTY)), 12));
+        assertThat(outcomes.answeredUpTo()).isEqualTo(12);
+        assertThat(woken).isNotEmpty();
+    }
+
+    @Test
+    void a_client_that_has_opened_a_session_is_told_its_id_and_then_its_answers() throws IOException {
+        clients.watch(-3, 9);
+        Bytes id = Codec.int64().encode(SESSION);
+        outcomes.ended(CommandAt.of(new Command(Command.Kind.OPEN, -3, 0, 0, Bytes.EMPTY)), Status.OK, id);
+        answer(SESSION, 1, 0);
+        assertThat(flushed())
+                .flatExtracting(Results::results)
+                .containsExactly(new Result(-3, 0, Status.OK, id), new Result(SESSION, 1, Status.OK, Bytes.EMPTY));
+    }
+
+    @Test
+    void answers_share_a_frame_as_far_as_they_fit() throws IOException {
+        clients.watch(SESSION, 9);
+        for (int sequence = 1; sequence <= 5; sequence++) {
+            answer(SESSION, sequence, FRAME_BYTES / 2 - ClientOutcomes.RESULT_OVERHEAD_BYTES);
+        }
+        assertThat(flushed()).extracting(frame -> frame.results().size()).containsExactly(2, 2, 1);
+    }
+
+    @Test
+    void of_an_answer_that_fits_into_no_frame_the_client_is_told_that_the_command_was_executed() throws IOException {
+        clients.watch(SESSION, 9);
+        answer(SESSION, 1, ANSWER_BYTES_MAX);
+        answer(SESSION, 2, ANSWER_BYTES_MAX + 1);
+        List<Results> frames = flushed();
+        assertThat(frames.get(0).results())
+                .containsExactly(new Result(SESSION, 1, Status.OK, Bytes.wrap(new byte[ANSWER_BYTES_MAX])));
+        Result tooLarge = frames.get(1).results().get(0);
+        assertThat(tooLarge.status()).isEqualTo(Status.QUERY_FAILED);
+        assertThat(tooLarge.payload().toUtf8()).contains("was executed", "does not fit into a frame of 1000");
+    }
+
+    @Test
+    void the_answers_of_a_session_follow_it_to_another_connection() {
+        clients.watch(SESSION, 9);
+        answer(SESSION, 1, 0);
+        clients.watch(SESSION, 10);
+        answer(SESSION, 2, 0);
+        outcomes.flush();
+        assertThat(mailbox.drain())
+                .extracting(mail -> ((ClientReply) mail).connection())
+                .containsExactly(9L, 10L);
+    }
+}

@@ -1,0 +1,212 @@
+package dev.multipaxos.runtime.calls;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.multipaxos.Bookmark;
+import dev.multipaxos.Codec;
+import dev.multipaxos.PaxosException;
+import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.runtime.loop.Mailbox;
+import dev.multipaxos.runtime.loop.Room;
+import dev.multipaxos.runtime.session.SessionRules;
+import dev.multipaxos.session.ClientSession;
+import dev.multipaxos.wire.ClientMessage.Status;
+import dev.multipaxos.wire.Command;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+
+/** How a call of the application ends, and what is said to a leader elsewhere until then. */
+class ProposalEndsTest {
+    private static final long BEGUN = 7_000_000_000_000L; // a clock need not begin at 0
+    private static final long RETRY_NANOS = 1_000;
+    private static final long THIRD_OF_TIMEOUT_NANOS = SessionRules.STANDARD.timeoutMillis() * 1_000_000 / 3;
+    private static final long NONCE = -5;
+    private static final long SESSION = 77;
+    private static final long FORWARD = 3;
+
+    /** Takes everything in one forward, and says nothing more. */
+    private final class Leader implements PendingProposals.Target {
+        @Override
+        public boolean exists() {
+            return true;
+        }
+
+        @Override
+        public void send(Command command, @Nullable ProposeCall<?> call) {
+            sent.add(command);
+            if (call != null) {
+                call.forwarded(FORWARD, BEGUN + nanos);
+            }
+        }
+    }
+
+    private final Mailbox<CallEvents> mailbox = new Mailbox<>(10_000);
+    private final ClientSession<ProposeCall<?>> session = new ClientSession<>(SessionRules.STANDARD.window());
+    private final PendingProposals proposals =
+            new PendingProposals(session, () -> NONCE, RETRY_NANOS, SessionRules.STANDARD, BEGUN);
+    private final CallOutcomes outcomes =
+            new CallOutcomes(new ProposalOutcomes(session, mailbox), new ClientOutcomes(1_000, mailbox));
+    private final Room room = new Room(100, 1_000);
+    private final Bookmark bookmark = new Bookmark();
+    private final List<Command> sent = new ArrayList<>();
+    private long nanos; // since the beginning
+
+    private ProposeCall<String> add(long deadline) {
+        assertThat(room.enter(1, 1)).isTrue();
+        ProposeCall<String> call = new ProposeCall<>(room, Bytes.utf8("x"), Codec.utf8(), BEGUN + deadline, bookmark);
+        proposals.add(call);
+        return call;
+    }
+
+    /** {@return what a turn at this time sends} */
+    private List<Command> turn(long at) {
+        nanos = at;
+        sent.clear();
+        proposals.submit(new Leader(), BEGUN + at);
+        return List.copyOf(sent);
+    }
+
+    /** {@return the first call, which has left as command 1 of a session that was opened for it} */
+    private ProposeCall<String> away(long deadline) {
+        ProposeCall<String> call = add(deadline);
+        assertThat(turn(0)).extracting(Command::kind).containsExactly(Command.Kind.OPEN);
+        proposals.onOpened(NONCE, SESSION);
+        assertThat(turn(0)).containsExactly(command(1, 1));
+        return call;
+    }
+
+    private static Command command(long sequence, long floor) {
+        return new Command(Command.Kind.APPLY, SESSION, sequence, floor, Bytes.utf8("x"));
+    }
+
+    private void end(Command command, Status status) {
+        outcomes.ended(CommandAt.of(command), status, Bytes.utf8("answered"));
+    }
+
+    private static void assertFailed(ProposeCall<?> call, Class<? extends PaxosException> how) {
+        assertThat(call.future()).isCompletedExceptionally();
+        assertThatThrownBy(call.future()::join).hasCauseInstanceOf(how);
+    }
+
+    @Test
+    void an_answer_raises_the_bookmark_and_is_acknowledged_with_the_next_command() {
+        ProposeCall<String> call = away(100);
+        outcomes.executes(12);
+        end(command(1, 1), Status.OK);
+        assertThat(call.future()).isCompletedWithValue("answered");
+        assertThat(call.mayBeInSkippedSlots()).isFalse();
+        assertThat(bookmark.slot()).isEqualTo(12);
+        assertThat(outcomes.answeredUpTo()).isEqualTo(12);
+        assertThat(mailbox.drain()).as("the session goes on").isEmpty();
+        add(100);
+        assertThat(turn(1)).containsExactly(command(2, 2));
+    }
+
+    @Test
+    void the_loop_is_told_when_its_own_session_is_opened_or_gone_and_of_no_other() {
+        add(100);
+        Command open = turn(0).get(0);
+        end(new Command(Command.Kind.OPEN, NONCE - 1, 0, 0, Bytes.EMPTY), Status.OK);
+        assertThat(mailbox.drain()).isEmpty();
+        end(open, Status.OK);
+        assertThat(mailbox.drain()).hasSize(1);
+        proposals.onOpened(NONCE, SESSION);
+        end(new Command(Command.Kind.KEEP_ALIVE, SESSION + 1, 0, 0, Bytes.EMPTY), Status.SESSION_EXPIRED);
+        assertThat(mailbox.drain()).isEmpty();
+        end(new Command(Command.Kind.KEEP_ALIVE, SESSION, 0, 0, Bytes.EMPTY), Status.SESSION_EXPIRED);
+        assertThat(mailbox.drain()).hasSize(1);
+    }
+
+    @Test
+    void each_call_fails_at_its_own_deadline_and_says_whether_it_has_left() {
+        ProposeCall<String> left = away(100);
+        ProposeCall<String> here = add(200);
+        assertThat(proposals.sweep(BEGUN + 99)).isFalse();
+        assertThat(left.future()).isNotDone();
+        assertThat(proposals.sweep(BEGUN + 100)).isTrue();
+        assertFailed(left, PaxosException.OutcomeUnknown.class);
+        assertThat(here.future()).isNotDone();
+        assertThat(proposals.nanosToDeadline(BEGUN + 100)).isEqualTo(100);
+        proposals.sweep(BEGUN + 200);
+        assertFailed(here, PaxosException.Unavailable.class);
+        assertThat(proposals.isIdle()).isTrue();
+    }
+
+    @Test
+    void a_call_that_a_leader_has_refused_waits_a_while_and_counts_as_never_sent() {
+        ProposeCall<String> call = away(100);
+        proposals.forwardRefused(FORWARD, BEGUN + 50);
+        assertThat(turn(49)).isEmpty();
+        assertThat(turn(50)).containsExactly(command(1, 1));
+        proposals.forwardRefused(FORWARD, BEGUN + 150);
+        proposals.sweep(BEGUN + 100);
+        assertFailed(call, PaxosException.Unavailable.class);
+    }
+
+    @Test
+    void another_leader_is_sent_every_open_command_at_once_and_once() {
+        away(100);
+        proposals.forwardRefused(FORWARD, BEGUN + 50);
+        add(100);
+        assertThat(turn(1)).containsExactly(command(2, 1));
+        proposals.leaderChanged();
+        assertThat(turn(2)).containsExactly(command(1, 1), command(2, 1));
+    }
+
+    @Test
+    void a_command_is_sent_again_after_the_time_for_it_and_then_after_twice_as_long() {
+        away(100 * RETRY_NANOS);
+        List<Long> again = new ArrayList<>();
+        for (long at = 1; at < 4 * RETRY_NANOS; at++) {
+            proposals.retry(BEGUN + at);
+            if (!turn(at).isEmpty()) {
+                again.add(at);
+            }
+        }
+        assertThat(again).containsExactly(RETRY_NANOS + 1, 3 * RETRY_NANOS + 2);
+    }
+
+    @Test
+    void a_call_that_has_a_number_and_is_with_no_leader_is_refused_for_want_of_room() {
+        ProposeCall<String> numbered = away(100);
+        proposals.forwardRefused(FORWARD, BEGUN + 50);
+        add(100);
+        proposals.refuse(() -> new PaxosException.DiskFull("no room"));
+        assertFailed(numbered, PaxosException.DiskFull.class);
+        assertThat(proposals.isIdle()).isTrue();
+    }
+
+    @Test
+    void a_session_is_kept_alive_when_it_has_said_nothing_for_a_third_of_its_time() {
+        away(100);
+        end(command(1, 1), Status.OK);
+        add(100);
+        turn(10);
+        end(command(2, 2), Status.OK);
+        assertThat(turn(10 + THIRD_OF_TIMEOUT_NANOS)).isEmpty();
+        assertThat(turn(11 + THIRD_OF_TIMEOUT_NANOS))
+                .containsExactly(new Command(Command.Kind.KEEP_ALIVE, SESSION, 0, 0, Bytes.EMPTY));
+    }
+
+    @Test
+    void a_session_that_may_lapse_does_so_in_silence_and_the_next_call_asks_for_another_at_once() {
+        proposals.letSessionLapse();
+        away(100);
+        end(command(1, 1), Status.OK);
+        assertThat(turn(1 + THIRD_OF_TIMEOUT_NANOS)).isEmpty();
+        add(2 * THIRD_OF_TIMEOUT_NANOS);
+        assertThat(turn(2 + THIRD_OF_TIMEOUT_NANOS)).extracting(Command::kind).containsExactly(Command.Kind.OPEN);
+    }
+
+    @Test
+    void a_session_that_is_lost_ends_its_calls_and_the_next_call_asks_for_another_at_once() {
+        ProposeCall<String> call = away(100);
+        proposals.onLost(SESSION);
+        assertFailed(call, PaxosException.SessionExpired.class);
+        add(100);
+        assertThat(turn(1)).extracting(Command::kind).containsExactly(Command.Kind.OPEN);
+    }
+}

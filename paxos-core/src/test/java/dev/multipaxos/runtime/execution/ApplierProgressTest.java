@@ -1,0 +1,183 @@
+package dev.multipaxos.runtime.execution;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.multipaxos.Consistency;
+import dev.multipaxos.Freshness;
+import dev.multipaxos.NodeMeter;
+import dev.multipaxos.StateMachine;
+import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.core.Value;
+import dev.multipaxos.runtime.HeapSnapshots;
+import dev.multipaxos.runtime.calls.ReadCall;
+import dev.multipaxos.runtime.loop.Mailbox;
+import dev.multipaxos.runtime.loop.Meters;
+import dev.multipaxos.runtime.loop.Room;
+import dev.multipaxos.runtime.loop.TimeSource;
+import dev.multipaxos.runtime.session.SessionRules;
+import dev.multipaxos.runtime.session.Sessions;
+import dev.multipaxos.spi.SnapshotStore;
+import dev.multipaxos.wire.ClientMessage.Status;
+import dev.multipaxos.wire.Command;
+import dev.multipaxos.wire.CommandReader;
+import dev.multipaxos.wire.Commands;
+import dev.multipaxos.wire.Levels;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+
+/** Who hears of a slot that is executed, and when. */
+class ApplierProgressTest {
+
+    /** Notes what it is told. */
+    private final class Noted implements Awaiting, NodeMeter {
+        @Override
+        public void executes(long slot) {
+            told.add("executes " + slot);
+        }
+
+        @Override
+        public void ended(CommandReader command, Status status, Bytes answer) {
+            told.add("ended");
+        }
+
+        @Override
+        public void skipped() {
+            told.add("skipped");
+        }
+
+        @Override
+        public void flush() {
+            told.add("flush");
+        }
+
+        @Override
+        public long answeredUpTo() {
+            return 0;
+        }
+
+        @Override
+        public void slotExecuted(long slot, int commands, int bytes, long nanos) {
+            told.add("measured " + slot);
+        }
+
+        @Override
+        public void journalForced(long nanos) {
+            told.add("forced");
+        }
+    }
+
+    private final List<String> told = new ArrayList<>();
+    private final HeapSnapshots store = new HeapSnapshots();
+    private final Mailbox<ExecutionEvents> mailbox = new Mailbox<>(100);
+    private final Meters meters = new Meters(1, TimeSource.SYSTEM);
+    private final Execution<Void, Void> witness =
+            new Execution<>(new NoState(), NoState.CODEC, NoState.CODEC, new Sessions(SessionRules.STANDARD));
+    private final Applier apply = new Applier(
+            witness, new SnapshotRestorer(store, HeapSnapshots.FOUNDING, witness), 0, new Noted(), mailbox, meters);
+
+    private void execute(long from, long to) {
+        for (long slot = from; slot <= to; slot++) {
+            apply.execute(
+                    slot,
+                    new Value.Batch(
+                            1_000, Commands.encode(List.of(new Command(Command.Kind.OPEN, -slot, 0, 0, Bytes.EMPTY)))));
+        }
+    }
+
+    private void work() {
+        apply.handOver();
+        apply.work(Integer.MAX_VALUE);
+    }
+
+    /** {@return the slot at which a read runs that waits for this one} */
+    private CompletableFuture<Long> read(long slot) {
+        Room room = new Room(1, 0);
+        assertThat(room.enter(1, 0)).isTrue();
+        ReadCall<Long> call = new ReadCall<>(
+                room, Freshness.of(Consistency.LINEARIZABLE), StateMachine.Context::slot, Long.MAX_VALUE);
+        apply.read(slot, call, () -> true);
+        return call.future();
+    }
+
+    private SnapshotStore.Id snapshot(long slot) throws IOException {
+        try (SnapshotStore.Writer writer = store.create(1, slot)) {
+            SnapshotOutput out = new SnapshotOutput(writer, () -> false);
+            new CapturedState(slot, new Sessions(SessionRules.STANDARD).capture(), Levels.NONE, null, state -> {})
+                    .writeTo(out, HeapSnapshots.FOUNDING, 77);
+            out.finish();
+            return writer.commit();
+        }
+    }
+
+    @Test
+    void those_who_wait_and_those_who_measure_hear_of_each_slot_and_answers_leave_together() {
+        meters.add(new Noted());
+        meters.forced(meters.force());
+        execute(1, 2);
+        assertThat(apply.backlogBytes()).isPositive();
+        work();
+        assertThat(told)
+                .containsExactly(
+                        "executes 1", "ended", "measured 1", "executes 2", "ended", "measured 2", "flush", "forced");
+    }
+
+    @Test
+    void a_long_run_of_slots_is_told_of_before_its_end() {
+        List<Long> published = new ArrayList<>();
+        execute(1, 100);
+        apply.run(() -> published.add(apply.executedUpTo()));
+        work();
+        assertThat(published.get(0)).isBetween(1L, 99L);
+    }
+
+    @Test
+    void the_loop_is_woken_for_progress_unless_it_wants_to_find_out_itself() {
+        execute(1, 1);
+        work();
+        assertThat(mailbox.hasMail()).isTrue();
+        mailbox.heed();
+        apply.wakeLoop(false);
+        execute(2, 2);
+        work();
+        assertThat(mailbox.hasMail()).isFalse();
+    }
+
+    @Test
+    void a_read_runs_as_soon_as_its_slot_is_executed_or_restored() throws IOException {
+        CompletableFuture<Long> first = read(1);
+        CompletableFuture<Long> second = read(2);
+        CompletableFuture<Long> skipped = read(9);
+        execute(1, 3);
+        apply.install(snapshot(10));
+        work();
+        assertThat(first).isCompletedWithValue(1L);
+        assertThat(second).isCompletedWithValue(2L);
+        assertThat(skipped).isCompletedWithValue(10L);
+    }
+
+    @Test
+    void a_watch_looks_again_when_something_has_changed() throws IOException {
+        List<Long> looked = new ArrayList<>();
+        apply.watch(at -> looked.add(at.slot()));
+        apply.install(snapshot(1));
+        work();
+        assertThat(looked).containsExactly(0L, 1L);
+    }
+
+    @Test
+    void a_witness_keeps_a_snapshot_of_slots_that_it_has_gone_through_and_does_so_once() throws IOException {
+        SnapshotStore.Id id = snapshot(3);
+        execute(1, 3);
+        apply.install(id);
+        apply.install(id);
+        work();
+        assertThat(mailbox.drain())
+                .satisfiesExactly(
+                        mail -> assertThat(mail).isInstanceOf(Applier.Kept.class),
+                        mail -> assertThat(mail).isEqualTo(new Applier.NotInstalled(id)));
+        assertThat(apply.covered()).isEqualTo(3);
+    }
+}

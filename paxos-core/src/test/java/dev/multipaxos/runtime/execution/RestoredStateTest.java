@@ -1,0 +1,244 @@
+package dev.multipaxos.runtime.execution;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.multipaxos.Codec;
+import dev.multipaxos.DurableStateMachine;
+import dev.multipaxos.Snapshot;
+import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.core.Configuration;
+import dev.multipaxos.core.Quorums;
+import dev.multipaxos.core.Value;
+import dev.multipaxos.core.Voter;
+import dev.multipaxos.runtime.HeapSnapshots;
+import dev.multipaxos.runtime.session.SessionRules;
+import dev.multipaxos.runtime.session.Sessions;
+import dev.multipaxos.spi.SnapshotStore;
+import dev.multipaxos.wire.Command;
+import dev.multipaxos.wire.Commands;
+import dev.multipaxos.wire.Levels;
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+
+/** What a snapshot makes of an execution, and what becomes of the snapshot. */
+class RestoredStateTest {
+    private static final long SLOT = 10;
+    private static final int STATE_BYTES = 100;
+    private static final Levels OWN = new Levels(Levels.KNOWN, 3, 0, 0);
+    private static final Configuration TWO =
+            new Configuration(Quorums.majority(2), List.of(new Voter(1, 100), new Voter(2, 200)));
+
+    /** Its one snapshot is on trial until it is settled or dismissed. */
+    private static final class Trials implements SnapshotStore {
+        private final HeapSnapshots heap = new HeapSnapshots();
+        private final List<String> told = new ArrayList<>();
+        private boolean isOnTrial = true;
+
+        @Override
+        public void settle(Id id) {
+            told.add("settled");
+        }
+
+        @Override
+        public boolean dismiss(Id id, boolean failed) {
+            if (isOnTrial) {
+                told.add("dismissed");
+            }
+            return isOnTrial;
+        }
+
+        @Override
+        public Writer create(int group, long slot) {
+            return heap.create(group, slot);
+        }
+
+        @Override
+        public @Nullable Id latest(int group) {
+            return heap.latest(group);
+        }
+
+        @Override
+        public @Nullable Id readAgain(int group) {
+            return null;
+        }
+
+        @Override
+        public @Nullable Reader open(Id id) {
+            return heap.open(id);
+        }
+    }
+
+    /** Keeps what it is given, and reads so many bytes of a snapshot. */
+    private static final class Store implements DurableStateMachine<Bytes, Bytes> {
+        private final Map<Bytes, Entry> entries = new HashMap<>();
+        private long slot;
+        private int readBytes = STATE_BYTES;
+        private boolean fails;
+
+        @Override
+        public long open(Consumer<Entry> found) {
+            entries.values().forEach(found);
+            return slot;
+        }
+
+        @Override
+        public Bytes apply(Context at, Bytes command) {
+            return command;
+        }
+
+        @Override
+        public void executed(long executed, List<Entry> changed) {
+            slot = executed;
+            changed.forEach(entry -> entries.put(entry.key(), entry));
+        }
+
+        @Override
+        public long durableSlot() {
+            return slot;
+        }
+
+        @Override
+        public Snapshot snapshot() {
+            return out -> out.write(new byte[STATE_BYTES]);
+        }
+
+        @Override
+        public void install(long installed, List<Entry> all, InputStream in) throws IOException {
+            assertThat(in.readNBytes(readBytes)).hasSize(readBytes);
+            if (fails) {
+                throw new IOException("no such field");
+            }
+            entries.clear();
+            executed(installed, all);
+        }
+    }
+
+    private final Trials trials = new Trials();
+    private final Store store = new Store();
+    private final Execution<Bytes, Bytes> execution = execution(store, OWN);
+    private final SnapshotRestorer restorer = new SnapshotRestorer(trials, HeapSnapshots.FOUNDING, execution);
+
+    private static Execution<Bytes, Bytes> execution(Store store, Levels own) {
+        return new Execution<>(
+                store,
+                Codec.bytes(),
+                Codec.bytes(),
+                new Sessions(SessionRules.STANDARD),
+                new AgreedLevels(1, own),
+                new ChosenMembers(Configuration.majority(1)));
+    }
+
+    /** A log that opens a session, and changes the members. */
+    private static void executeLog(Execution<Bytes, Bytes> by) {
+        Command open = new Command(Command.Kind.OPEN, -5, 0, 0, Bytes.EMPTY);
+        by.execute(1, new Value.Batch(1_000, Commands.encode(List.of(open))), Outcomes.NONE);
+        by.execute(2, new Value.Reconfigure(7, 0, TWO), Outcomes.NONE);
+    }
+
+    /** {@return the snapshot of a member that has executed that log, at this version of the application} */
+    private SnapshotStore.Id snapshot(int version) throws IOException {
+        Execution<Bytes, Bytes> member = execution(new Store(), new Levels(Levels.KNOWN, version, 0, 0));
+        executeLog(member);
+        member.levels().raise("The test", new Levels(0, version, 0, 0));
+        try (SnapshotStore.Writer writer = trials.create(1, SLOT)) {
+            SnapshotOutput out = new SnapshotOutput(writer, () -> false);
+            member.capture(SLOT).writeTo(out, HeapSnapshots.FOUNDING, 77);
+            out.finish();
+            return writer.commit();
+        }
+    }
+
+    private void assertHasTheLog(Execution<Bytes, Bytes> restored) {
+        assertThat(restored.members().now().version())
+                .as("the slot of the change")
+                .isEqualTo(2);
+        assertThat(restored.levels().now()).isEqualTo(Levels.MEMBERS);
+        assertThat(restored.sessionCount()).isOne();
+        assertThat(restored.logTimeMillis()).isEqualTo(1_000);
+    }
+
+    private Execution<Bytes, Bytes> restarted() throws IOException {
+        Execution<Bytes, Bytes> again = execution(store, OWN);
+        assertThat(again.open()).isEqualTo(SLOT);
+        return again;
+    }
+
+    @Test
+    void a_snapshot_brings_members_levels_and_sessions_and_counts_from_then_on() throws IOException {
+        assertThat(restorer.restore(snapshot(0)).unreadBytes()).isZero();
+        assertHasTheLog(execution);
+        assertHasTheLog(restarted());
+        assertThat(trials.told).containsExactly("settled");
+    }
+
+    @Test
+    void a_store_that_is_replaced_is_given_again_what_it_had_already() throws IOException {
+        executeLog(execution);
+        restorer.restore(snapshot(0));
+        assertHasTheLog(execution);
+        assertHasTheLog(restarted());
+    }
+
+    @Test
+    void every_watch_looks_again_behind_a_snapshot() throws IOException {
+        List<Long> looked = new ArrayList<>();
+        execution.watches().add("a topic", at -> looked.add(at.slot()));
+        restorer.restore(snapshot(0));
+        execution.watches().look(execution.at(SLOT));
+        assertThat(looked).containsExactly(SLOT);
+    }
+
+    @Test
+    void a_snapshot_of_a_later_version_changes_nothing_and_is_not_dismissed() throws IOException {
+        SnapshotStore.Id id = snapshot(4);
+        assertThatThrownBy(() -> restorer.restore(id))
+                .hasMessageStartingWith("node 1 runs version 3 of the application")
+                .hasMessageNotContainingAny("library", "Limits");
+        assertThat(execution.openSessions()).isEmpty();
+        assertThat(trials.told).isEmpty();
+    }
+
+    @Test
+    void what_the_state_machine_has_left_unread_is_counted() throws IOException {
+        store.readBytes = STATE_BYTES - 30;
+        assertThat(restorer.tryOut(snapshot(0), () -> true).unreadBytes()).isEqualTo(30);
+        assertThat(trials.told).as("it stays on trial").isEmpty();
+    }
+
+    @Test
+    void a_snapshot_on_trial_that_the_state_machine_fails_over_is_dismissed() throws IOException {
+        SnapshotStore.Id id = snapshot(0);
+        store.fails = true;
+        assertThatThrownBy(() -> restorer.restore(id))
+                .hasMessageContaining("java.io.IOException: no such field. Either it does not read")
+                .hasMessageContaining("The next start does without this snapshot");
+        assertThat(trials.told).containsExactly("dismissed");
+    }
+
+    @Test
+    void one_that_the_next_start_needs_or_that_counts_stays() throws IOException {
+        SnapshotStore.Id id = snapshot(0);
+        store.fails = true;
+        assertThatThrownBy(() -> restorer.tryOut(id, () -> false)).hasMessageContaining("The snapshot stays");
+        trials.isOnTrial = false;
+        assertThatThrownBy(() -> restorer.restore(id)).hasMessageContaining("The snapshot stays");
+        assertThat(trials.told).isEmpty();
+    }
+
+    @Test
+    void a_store_may_be_lost_but_one_without_a_slot_has_no_entries() throws IOException {
+        store.slot = DurableStateMachine.LOST;
+        assertThat(execution.open()).isEqualTo(DurableStateMachine.LOST);
+        executeLog(execution);
+        store.slot = 0;
+        assertThatThrownBy(execution(store, OWN)::open).hasMessageContaining("says that it holds slot 0");
+    }
+}

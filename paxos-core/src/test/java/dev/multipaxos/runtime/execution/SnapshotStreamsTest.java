@@ -1,0 +1,81 @@
+package dev.multipaxos.runtime.execution;
+
+import static java.util.Objects.requireNonNull;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.multipaxos.runtime.HeapSnapshots;
+import dev.multipaxos.spi.SnapshotStore;
+import dev.multipaxos.spi.StorageException;
+import java.io.EOFException;
+import java.io.IOException;
+import org.junit.jupiter.api.Test;
+
+/** The streams through which a state machine writes and reads a snapshot. */
+class SnapshotStreamsTest {
+    private final HeapSnapshots store = new HeapSnapshots();
+
+    @Test
+    void a_write_that_has_failed_fails_the_snapshot_though_the_state_machine_swallows_it() {
+        StorageException full = new StorageException(StorageException.Code.IO_FAILED, "no space left", null);
+        SnapshotOutput out = new SnapshotOutput(
+                new SnapshotStore.Writer() {
+                    private boolean hasFailed;
+
+                    @Override
+                    public void write(byte[] source, int offset, int length) throws StorageException {
+                        if (!hasFailed) {
+                            hasFailed = true;
+                            throw full;
+                        }
+                    }
+
+                    @Override
+                    public long position() {
+                        return 0;
+                    }
+
+                    @Override
+                    public SnapshotStore.Id commit() {
+                        throw new AssertionError("it has a hole");
+                    }
+
+                    @Override
+                    public void close() {}
+                },
+                () -> false);
+        assertThatThrownBy(() -> out.write(new byte[100_000])).isSameAs(full);
+        assertThatThrownBy(out::finish).isSameAs(full);
+    }
+
+    @Test
+    void a_snapshot_that_nobody_wants_any_more_is_not_written_to_its_end() {
+        try (SnapshotStore.Writer writer = store.create(1, 1)) {
+            SnapshotOutput out = new SnapshotOutput(writer, () -> true);
+            assertThatThrownBy(() -> out.write(new byte[100_000])).hasMessage("the node stops");
+            assertThat(writer.position()).isZero();
+        }
+    }
+
+    @Test
+    void whoever_reads_on_and_on_behind_the_end_is_stopped() throws IOException {
+        SnapshotStore.Id id;
+        try (SnapshotStore.Writer writer = store.create(1, 1)) {
+            writer.write(new byte[] {7}, 0, 1);
+            id = writer.commit();
+        }
+        try (SnapshotStore.Reader reader = requireNonNull(store.open(id))) {
+            SnapshotInput in = new SnapshotInput(reader);
+            assertThat(in.read()).isEqualTo(7);
+            assertThat(in.read()).isEqualTo(-1);
+            assertThatThrownBy(() -> {
+                        int sum = 0;
+                        for (int i = 0; i < 100_000; i++) {
+                            sum += in.read();
+                        }
+                        throw new AssertionError("it was told the end " + -sum + " times");
+                    })
+                    .isInstanceOf(EOFException.class);
+        }
+    }
+}

@@ -1,0 +1,56 @@
+package dev.multipaxos.runtime.loop;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+@Timeout(60)
+class HandoverTest {
+    private final Handover<String> handover = new Handover<>();
+    private final List<String> taken = new ArrayList<>();
+
+    /** {@return what another thread is told that has begun to wait for ever} */
+    private CompletableFuture<Boolean> waiting() {
+        CompletableFuture<Boolean> more = new CompletableFuture<>();
+        Thread other = new Thread(() -> more.complete(handover.take(taken, 0)));
+        other.setDaemon(true);
+        other.start();
+        while (other.getState() != Thread.State.WAITING && !more.isDone()) {
+            Thread.onSpinWait();
+        }
+        assertThat(more).isNotDone();
+        return more;
+    }
+
+    @Test
+    void what_is_said_arrives_when_it_is_pushed() throws Exception {
+        assertThat(handover.isSilent()).isTrue();
+        handover.say("a");
+        handover.say("b");
+        assertThat(handover.isSilent()).isFalse();
+        CompletableFuture<Boolean> more = waiting();
+        handover.push();
+        assertThat(more.get()).isTrue();
+        assertThat(taken).containsExactly("a", "b");
+    }
+
+    @Test
+    void a_ring_ends_one_wait_and_the_finish_ends_all() throws Exception {
+        handover.ring();
+        assertThat(handover.await(0)).isTrue();
+        CompletableFuture<Boolean> more = waiting();
+        handover.finish();
+        assertThat(more.get()).isFalse();
+        assertThat(handover.await(0)).isFalse();
+    }
+
+    @Test
+    void a_wait_with_a_limit_ends_though_nothing_comes() {
+        assertThat(handover.take(taken, 1)).isTrue();
+        assertThat(taken).isEmpty();
+    }
+}
