@@ -127,7 +127,8 @@ public interface SnapshotStore {
      * @param id which
      * @param failed whether {@code restore} failed over it; else it has left a part unread
      * @return false if it is not on trial: then it stays what it is
-     * @throws StorageException if that could not be made durable; it is still on trial
+     * @throws StorageException if that could not be made durable; it may be on trial still, or dismissed, and a later
+     *     start may find either
      */
     default boolean dismiss(Id id, boolean failed) throws StorageException {
         return false;

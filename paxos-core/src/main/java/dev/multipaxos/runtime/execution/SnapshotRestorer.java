@@ -139,13 +139,13 @@ public record SnapshotRestorer(SnapshotStore store, FoundingRecord founding, Exe
         }
     }
 
-    /** What this throws must not hide that the state machine is half set: it is still on trial then. */
+    /** What this throws must not hide that the state machine is half set. The snapshot may still be on trial then. */
     private boolean dismiss(SnapshotStore.Id id) {
         try {
             return store.dismiss(id, true);
         } catch (StorageException e) {
             LOG.warn(
-                    "the snapshot of slot {} could not be marked as one on which `restore` fails; the next start tries it again: {}",
+                    "the snapshot of slot {} could not be marked durably as one on which `restore` fails; the next start may try it again: {}",
                     id.slot(),
                     e.getMessage());
             return false;
