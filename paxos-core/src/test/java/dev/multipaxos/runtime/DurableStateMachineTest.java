@@ -9,14 +9,22 @@ import dev.multipaxos.Snapshot;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.core.Configuration;
 import dev.multipaxos.core.Value;
+import dev.multipaxos.runtime.calls.CallOutcomes;
+import dev.multipaxos.runtime.calls.ClientOutcomes;
+import dev.multipaxos.runtime.calls.ProposalOutcomes;
 import dev.multipaxos.runtime.execution.AgreedLevels;
+import dev.multipaxos.runtime.execution.Applier;
 import dev.multipaxos.runtime.execution.ChosenMembers;
 import dev.multipaxos.runtime.execution.Execution;
 import dev.multipaxos.runtime.execution.Outcomes;
 import dev.multipaxos.runtime.execution.SnapshotOutput;
 import dev.multipaxos.runtime.execution.SnapshotRestorer;
+import dev.multipaxos.runtime.loop.Mailbox;
+import dev.multipaxos.runtime.loop.Meters;
+import dev.multipaxos.runtime.loop.TimeSource;
 import dev.multipaxos.runtime.session.SessionRules;
 import dev.multipaxos.runtime.session.Sessions;
+import dev.multipaxos.session.ClientSession;
 import dev.multipaxos.spi.SnapshotStore;
 import dev.multipaxos.wire.Command;
 import dev.multipaxos.wire.Commands;
@@ -302,5 +310,22 @@ class DurableStateMachineTest {
         assertThatThrownBy(() -> execution(new FileCounter(directory.resolve("one"), 1), new Sessions(RULES))
                         .open())
                 .hasMessageContaining("an entry that is none");
+    }
+
+    /** The loop asks before it wants a snapshot for a repair. */
+    @Test
+    void the_applier_says_that_such_a_state_machine_has_a_store_of_its_own(@TempDir Path directory) {
+        Execution<Bytes, Bytes> stored = execution(new FileCounter(directory.resolve("count"), 1), new Sessions(RULES));
+        Mailbox<Inbox> mailbox = new Mailbox<>(100);
+        Applier apply = new Applier(
+                stored,
+                new SnapshotRestorer(new HeapSnapshots(), HeapSnapshots.FOUNDING, stored),
+                0,
+                new CallOutcomes(
+                        new ProposalOutcomes(new ClientSession<>(RULES.window()), mailbox),
+                        new ClientOutcomes(1_000, mailbox)),
+                mailbox,
+                new Meters(1, TimeSource.SYSTEM));
+        assertThat(apply.isDurable()).isTrue();
     }
 }

@@ -91,4 +91,19 @@ class HeraldTest {
         assertThat(stopped.get()).isSameAs(cause);
         assertThat(leaders).startsWith(1, 2, 3).hasSizeBetween(1_000, 1_001).isSorted();
     }
+
+    @Test
+    void in_a_node_without_threads_all_is_told_at_once_and_nothing_is_left_to_finish() {
+        List<Integer> leaders = new ArrayList<>();
+        NodeListener listener = new NodeListener() {
+            @Override
+            public void leaderChanged(int leader) {
+                leaders.add(leader);
+            }
+        };
+        Herald herald = new Herald(1, listener, new Meters(1, TimeSource.SYSTEM));
+        herald.leaderChanged(2);
+        assertThat(leaders).containsExactly(2);
+        herald.finish();
+    }
 }

@@ -205,6 +205,16 @@ class LeasedReadsTest {
     }
 
     @Test
+    void a_lease_that_is_renewed_in_the_turn_of_a_read_answers_it() {
+        nanos += 90;
+        CompletableFuture<Integer> read = read();
+        turn(new Input.Received(2, new Message.HeartbeatAck(driver.replica().ballot(), 0, 0, 100, 50)));
+        apply.work(10);
+        assertThat(read).isCompletedWithValue(7);
+        assertThat(ports.sent).isEmpty();
+    }
+
+    @Test
     void without_a_lease_a_read_is_confirmed_as_any_other() {
         nanos += 90;
         CompletableFuture<Integer> read = read();

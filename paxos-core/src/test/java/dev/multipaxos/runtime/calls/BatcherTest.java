@@ -109,6 +109,21 @@ class BatcherTest {
     }
 
     @Test
+    void full_batches_wait_while_no_slot_is_open() {
+        int batches = driver.replica().openSlots() + 2;
+        for (int i = 0; i < batches; i++) {
+            batcher.add(command(BATCH_BYTES), null);
+        }
+        turn();
+        assertThat(driver.replica().openSlots()).isZero();
+        assertThat(batcher.propose(driver, 0)).isFalse();
+        disk.settle();
+        turn();
+        disk.settle();
+        assertThat(executed).hasSize(batches);
+    }
+
+    @Test
     void a_command_larger_than_a_batch_goes_alone() throws Exception {
         batcher.add(command(10), null);
         batcher.add(command(5_000), null);

@@ -6,6 +6,10 @@ import dev.multipaxos.runtime.loop.Job;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -34,6 +38,57 @@ class CallbacksThreadsTest {
         });
         callbacks.execute(() -> second.complete(Thread.currentThread()));
         assertThat(List.of(first.join(), second.join(), Thread.currentThread())).doesNotHaveDuplicates();
+        callbacks.finish();
+    }
+
+    @Test
+    void one_thread_runs_callbacks_and_one_watches_it_however_many_are_brought() throws Exception {
+        Semaphore mayRun = new Semaphore(0);
+        AtomicInteger threads = new AtomicInteger();
+        callbacks.begin(work -> {
+            threads.incrementAndGet();
+            return new Thread(() -> {
+                mayRun.acquireUninterruptibly();
+                work.run();
+            });
+        });
+        CountDownLatch left = new CountDownLatch(3);
+        try {
+            for (int i = 0; i < 3; i++) {
+                callbacks.execute(left::countDown);
+                assertThat(threads).hasValue(2);
+            }
+            assertThat(left.getCount()).as("whoever brings them runs none").isEqualTo(3);
+        } finally {
+            mayRun.release(Integer.MAX_VALUE);
+        }
+        left.await();
+        callbacks.finish();
+    }
+
+    @Test
+    void whoever_finds_no_room_for_a_thread_runs_the_callback_and_later_ones_are_watched_again() throws Exception {
+        AtomicBoolean hasRoom = new AtomicBoolean();
+        callbacks.begin(work -> {
+            if (!hasRoom.get()) {
+                throw new OutOfMemoryError("unable to create native thread");
+            }
+            return new Thread(work);
+        });
+        List<Thread> ran = new ArrayList<>();
+        callbacks.execute(() -> ran.add(Thread.currentThread()));
+        assertThat(ran).containsExactly(Thread.currentThread());
+
+        hasRoom.set(true);
+        Semaphore blocked = new Semaphore(0);
+        CountDownLatch behind = new CountDownLatch(1);
+        callbacks.execute(blocked::acquireUninterruptibly);
+        callbacks.execute(behind::countDown);
+        try {
+            behind.await();
+        } finally {
+            blocked.release();
+        }
         callbacks.finish();
     }
 }

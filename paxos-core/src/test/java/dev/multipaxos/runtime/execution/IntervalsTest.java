@@ -92,6 +92,13 @@ class IntervalsTest {
                 .isFalse();
     }
 
+    /** Members of two versions compare it: with another sum, an upgrade would find that their copies differ. */
+    @Test
+    void the_sum_of_answers_is_the_same_in_every_version() {
+        Interval interval = interval(new byte[] {1, 2, -1}, new byte[0], new byte[1]);
+        assertThat(interval.answers()).isEqualTo(0x327d01c7dac69c49L);
+    }
+
     @Test
     void any_bit_that_flips_in_an_answer_changes_the_sum() {
         long sum = interval(zeros(3)).answers();

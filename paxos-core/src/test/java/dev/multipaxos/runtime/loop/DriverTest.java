@@ -159,4 +159,38 @@ class DriverTest {
         follower.driver.endTurn();
         assertThat(follower.flushes).endsWith("1 sent, 1 syncs");
     }
+
+    @Test
+    void a_leader_whose_own_vote_comes_last_says_in_that_turn_what_is_chosen() {
+        Follower ports = new Follower();
+        Replica replica = new Replica(1, Configuration.majority(1, 2, 3), Parameters.DEFAULT, Durable.EMPTY);
+        Driver leader = new Driver(replica, ports, ports, ports);
+        while (ports.sent.isEmpty()) {
+            leader.handle(new Input.Tick());
+            leader.endTurn();
+        }
+        leader.handle(new Input.Received(2, new Message.PreVoteReply(BALLOT, true, Ballot.ZERO, 0)));
+        leader.durable(ports.appended);
+        leader.endTurn();
+        leader.handle(new Input.Received(
+                2, new Message.Promise(BALLOT, 1, 1, Long.MAX_VALUE, List.of(), 0, 0, List.of(), false)));
+        leader.endTurn();
+        leader.handle(new Input.Propose(new Value.Batch(0, Bytes.utf8("v1"))));
+        leader.endTurn();
+
+        Follower follower = new Follower();
+        follower.accept(1);
+        follower.driver.durable(follower.appended);
+        follower.driver.endTurn();
+        leader.handle(new Input.Received(2, follower.sent.get(0)));
+        leader.endTurn();
+        assertThat(replica.chosenUpTo()).isZero();
+
+        ports.sent.clear();
+        leader.durable(ports.appended);
+        leader.endTurn();
+        assertThat(ports.sent)
+                .extracting(message -> ((Message.Heartbeat) message).chosenUpTo())
+                .containsExactly(1L, 1L);
+    }
 }

@@ -9,6 +9,7 @@ import dev.multipaxos.wire.Commands;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import jdk.jfr.Recording;
 import jdk.jfr.consumer.RecordedEvent;
@@ -31,11 +32,12 @@ class FlightTest {
     private final Meters meters = new Meters(3, TimeSource.SYSTEM);
 
     private void work() {
-        meters.forced(meters.force());
+        var force = meters.force();
         meters.applied(meters.apply(), 5, ONE);
         meters.wrote(meters.snapshot(), 6, 100);
         meters.leaderChanged(2, 9);
         meters.stalled(1_000);
+        meters.forced(force);
     }
 
     private List<String> recorded(Path file, Duration threshold) throws IOException {
@@ -50,6 +52,14 @@ class FlightTest {
                 .filter(event -> EVENTS.contains(event.getEventType().getName()))
                 .map(FlightTest::text)
                 .toList();
+    }
+
+    private static Instant start(Path file, String name) throws IOException {
+        return RecordingFile.readAllEvents(file).stream()
+                .filter(event -> event.getEventType().getName().equals(name))
+                .findFirst()
+                .orElseThrow()
+                .getStartTime();
     }
 
     private static String text(RecordedEvent event) {
@@ -72,6 +82,9 @@ class FlightTest {
                         "multipaxos.Snapshot node=3 slot=6 bytes=100",
                         "multipaxos.LeaderChange node=3 leader=2 round=9",
                         "multipaxos.Stall node=3 stoodStill=1000");
+        assertThat(start(directory.resolve("all.jfr"), "multipaxos.Force"))
+                .as("it lasts from its beginning, so that a slow one passes the threshold")
+                .isBeforeOrEqualTo(start(directory.resolve("all.jfr"), "multipaxos.Stall"));
         assertThat(meters.force()).as("nobody records any more").isNull();
     }
 

@@ -297,6 +297,42 @@ class StampClockTest {
         assertThat(logTime()).isEqualTo(wall);
     }
 
+    /** For some seconds another member leads, and a slot is learned in each that was stamped so long before. */
+    private void follow(int seconds, long ageMillis) {
+        for (int i = 0; i < seconds; i++) {
+            pass(1_000);
+            sessions.beginBatch(++chosen, wall - ageMillis);
+            clock.look();
+            clock.follow();
+        }
+    }
+
+    @Test
+    void old_stamps_are_believed_only_after_five_seconds_without_one_that_is_near() {
+        run(60_000);
+        follow(4, 30_000);
+        assertThat(clock.stamp()).isEqualTo(wall);
+        follow(1, 1_000);
+        run(60_000);
+        follow(4, 30_000);
+        assertThat(clock.stamp()).as("the doubt has begun anew").isEqualTo(wall);
+        follow(3, 30_000);
+        assertThat(clock.stamp()).isEqualTo(wall - 30_000 + StampClock.NEAR_MILLIS);
+    }
+
+    @Test
+    void a_clock_that_was_set_once_is_not_followed_far_a_second_time() {
+        long now = wall;
+        wall = 40_000; // since 1970
+        clock = newClock();
+        wall = now;
+        run(500);
+        assertThat(logTime()).isEqualTo(wall);
+        wall += 100 * DAY;
+        run(500);
+        assertThat(logTime()).isLessThan(now + 10_000);
+    }
+
     @Test
     void sessions_are_renewed_in_chosen_slots_before_log_time_runs_ahead() {
         logTime();

@@ -1,0 +1,127 @@
+package dev.multipaxos.runtime;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.multipaxos.Consistency;
+import dev.multipaxos.Freshness;
+import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.core.Ballot;
+import dev.multipaxos.core.Configuration;
+import dev.multipaxos.core.Durable;
+import dev.multipaxos.core.Input;
+import dev.multipaxos.core.Message;
+import dev.multipaxos.core.Parameters;
+import dev.multipaxos.core.Replica;
+import dev.multipaxos.runtime.calls.CallOutcomes;
+import dev.multipaxos.runtime.calls.ClientOutcomes;
+import dev.multipaxos.runtime.calls.PendingReads;
+import dev.multipaxos.runtime.calls.ProposalOutcomes;
+import dev.multipaxos.runtime.calls.ReadCall;
+import dev.multipaxos.runtime.execution.Applier;
+import dev.multipaxos.runtime.execution.Execution;
+import dev.multipaxos.runtime.execution.NoState;
+import dev.multipaxos.runtime.execution.SnapshotRestorer;
+import dev.multipaxos.runtime.journal.JournalWriter;
+import dev.multipaxos.runtime.journal.Standing;
+import dev.multipaxos.runtime.loop.Driver;
+import dev.multipaxos.runtime.loop.LeaseClock;
+import dev.multipaxos.runtime.loop.Mailbox;
+import dev.multipaxos.runtime.loop.Meters;
+import dev.multipaxos.runtime.loop.Room;
+import dev.multipaxos.runtime.loop.TimeSource;
+import dev.multipaxos.runtime.peer.NodeIdentity;
+import dev.multipaxos.runtime.peer.Outbox;
+import dev.multipaxos.runtime.session.SessionRules;
+import dev.multipaxos.runtime.session.Sessions;
+import dev.multipaxos.session.ClientSession;
+import dev.multipaxos.spi.DiskSpace;
+import dev.multipaxos.spi.DurableStorage;
+import dev.multipaxos.spi.Transport;
+import dev.multipaxos.wire.Edge;
+import dev.multipaxos.wire.PeerCodec;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.Proxy;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** What a member that follows says to others about reads. */
+class FollowerReadsTest {
+    private static final int LEADER = 2;
+    private static final long FIRST_TOKEN = 1_000;
+    private static final NodeIdentity IDENTITY =
+            NodeIdentity.of(1, HeapSnapshots.FOUNDING, Bytes.utf8("founding"), 1, 1, 1);
+
+    private final List<Object> sent = new ArrayList<>();
+    private final Mailbox<Inbox> mailbox = new Mailbox<>(1 << 20);
+    private final Room room = new Room(10, 0);
+    private final Execution<Void, Void> execution =
+            new Execution<>(new NoState(), NoState.CODEC, NoState.CODEC, new Sessions(SessionRules.STANDARD));
+    private final Applier apply = new Applier(
+            execution,
+            new SnapshotRestorer(new HeapSnapshots(), HeapSnapshots.FOUNDING, execution),
+            0,
+            new CallOutcomes(
+                    new ProposalOutcomes(new ClientSession<>(SessionRules.STANDARD.window()), mailbox),
+                    new ClientOutcomes(1_000, mailbox)),
+            mailbox,
+            new Meters(1, TimeSource.SYSTEM));
+    private final JournalWriter journal = new JournalWriter(port(DurableStorage.class), 1, new Standing(), mailbox);
+    private final PendingReads reads = new PendingReads(
+            new Outbox(port(Transport.class), IDENTITY, journal, node -> false),
+            apply,
+            new LeaseClock(TimeSource.SYSTEM, 0, 0),
+            1_000,
+            1_000,
+            FIRST_TOKEN);
+    private final Driver driver = new Driver(
+            new Replica(1, Configuration.majority(1, 2, 3), Parameters.DEFAULT, Durable.EMPTY),
+            port(Driver.Journal.class),
+            port(Driver.Network.class),
+            port(Driver.Application.class));
+
+    /** Does nothing but keep the heads of the frames that go to the transport. */
+    private <T> T port(Class<T> port) {
+        InvocationHandler handler = (proxy, method, arguments) -> switch (method.getName()) {
+            case "durablePosition" -> 0L;
+            case "space" -> DiskSpace.PLENTY;
+            case "send" -> port == Transport.class && sent.add(arguments[1]);
+            default -> null;
+        };
+        return port.cast(Proxy.newProxyInstance(port.getClassLoader(), new Class<?>[] {port}, handler));
+    }
+
+    private Bytes frame(int to, Edge edge) {
+        return PeerCodec.head(IDENTITY.envelope(to, journal.position()), edge);
+    }
+
+    @BeforeEach
+    void follow() {
+        driver.handle(new Input.Received(LEADER, new Message.Heartbeat(new Ballot(1, LEADER), 0, 0, 0)));
+        assertThat(driver.replica().leader()).isEqualTo(LEADER);
+    }
+
+    @Test
+    void a_member_that_takes_it_for_the_leader_is_refused_once_and_told_who_leads() {
+        reads.onReadIndex(3, new Edge.ReadIndex(77));
+        reads.ask(driver, () -> true, 0);
+        reads.ask(driver, () -> true, 0);
+        assertThat(sent).containsExactly(frame(3, new Edge.ReadIndexReply(77, false, 0, LEADER)));
+    }
+
+    @Test
+    void its_questions_are_numbered_upwards_and_so_not_as_those_of_an_earlier_life() {
+        for (int i = 0; i < 2; i++) {
+            assertThat(room.enter(1, 0)).isTrue();
+            ReadCall<Integer> call =
+                    new ReadCall<>(room, Freshness.of(Consistency.LINEARIZABLE), at -> 7, Long.MAX_VALUE);
+            reads.add(call.terms().guarantee(), call);
+            reads.ask(driver, () -> true, 0);
+        }
+        assertThat(sent)
+                .containsExactly(
+                        frame(LEADER, new Edge.ReadIndex(FIRST_TOKEN + 1)),
+                        frame(LEADER, new Edge.ReadIndex(FIRST_TOKEN + 2)));
+    }
+}
