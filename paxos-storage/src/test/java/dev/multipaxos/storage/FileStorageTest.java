@@ -438,6 +438,10 @@ class FileStorageTest {
                     .isInstanceOf(IllegalArgumentException.class);
             assertThatThrownBy(() -> storage.append(1, 1, 5, 4, 1, 1, Bytes.EMPTY, Bytes.EMPTY))
                     .isInstanceOf(IllegalArgumentException.class);
+            Bytes half = Bytes.wrap(new byte[FileStorage.RECORD_BYTES_MAX / 2 + 1]);
+            assertThatThrownBy(() -> storage.append(1, 1, 0, 0, 1, 1, half, half))
+                    .isInstanceOf(IllegalArgumentException.class)
+                    .hasMessageContaining("is larger than");
             Stored.of(1, 1, 1).appendTo(storage);
             storage.sync();
         }

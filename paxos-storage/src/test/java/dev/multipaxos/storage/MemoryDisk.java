@@ -63,6 +63,7 @@ final class MemoryDisk implements Disk {
     String unreadable = ""; // a file
     int unreadableAt; // a byte of it
     String unopenable = ""; // a file
+    String unrenamable = ""; // a file
     int segmentsMade;
     boolean deletesFail;
     boolean directorySyncsFail;
@@ -72,6 +73,9 @@ final class MemoryDisk implements Disk {
 
     @Nullable
     Runnable beforeNextRename;
+
+    @Nullable
+    Runnable beforeNextForce;
 
     /** And then it is not made. */
     @Nullable
@@ -239,8 +243,11 @@ final class MemoryDisk implements Disk {
     }
 
     @Override
-    public synchronized void rename(String from, String to) {
+    public synchronized void rename(String from, String to) throws IOException {
         step();
+        if (from.equals(unrenamable)) {
+            throw new IOException("no space left on device");
+        }
         Runnable first = beforeNextRename;
         if (first != null) {
             beforeNextRename = null;
@@ -398,6 +405,11 @@ final class MemoryDisk implements Disk {
 
         @Override
         public void force(boolean metadata) throws IOException {
+            Runnable first = beforeNextForce;
+            if (first != null) {
+                beforeNextForce = null;
+                first.run();
+            }
             synchronized (MemoryDisk.this) {
                 forces++;
                 Error thrown = nextForceThrows;

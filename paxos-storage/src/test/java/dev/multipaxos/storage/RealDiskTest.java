@@ -11,6 +11,7 @@ import dev.multipaxos.storage.Fixture.Stored;
 import dev.multipaxos.storage.disk.DiskFile;
 import dev.multipaxos.storage.disk.FileSystemDisk;
 import java.io.Closeable;
+import java.io.File;
 import java.io.IOException;
 import java.net.URL;
 import java.net.URLClassLoader;
@@ -121,9 +122,21 @@ class RealDiskTest {
             StorageException refused = catchThrowableOfType(
                     StorageException.class, () -> storage(temp).open(NODE, FOUNDING));
             assertThat(refused.code()).isEqualTo(Code.IN_USE);
+            assertThat(isOpenHere(temp.resolve("LOCK"))).isFalse();
         } finally {
             other.destroyForcibly().waitFor();
         }
+    }
+
+    /** {@return whether this process has the file open; false where the system does not tell} */
+    private static boolean isOpenHere(Path file) throws IOException {
+        File[] descriptors = new File("/proc/self/fd").listFiles();
+        for (File descriptor : descriptors == null ? new File[0] : descriptors) {
+            if (descriptor.getCanonicalFile().toPath().equals(file.toRealPath())) {
+                return true;
+            }
+        }
+        return false;
     }
 
     @Test

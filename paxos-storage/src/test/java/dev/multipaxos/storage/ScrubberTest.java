@@ -373,6 +373,23 @@ class ScrubberTest {
         assertThatThrownBy(() -> any.withScrub(1, Duration.ZERO)).isInstanceOf(IllegalArgumentException.class);
     }
 
+    @Test
+    void its_thread_begins_with_a_pause() throws Exception {
+        storage.close();
+        try (FileStorage scrubbed = Fixture.on(disk).withScrub(1, Duration.ofDays(1))) {
+            Fixture.start(scrubbed);
+            long read = disk.bytesRead;
+            Thread thread = Thread.getAllStackTraces().keySet().stream()
+                    .filter(any -> any.getName().equals("paxos-storage-scrub"))
+                    .findFirst()
+                    .orElseThrow();
+            while (thread.getState() != Thread.State.TIMED_WAITING && disk.bytesRead == read && !Thread.interrupted()) {
+                Thread.onSpinWait();
+            }
+            assertThat(disk.bytesRead).isEqualTo(read);
+        }
+    }
+
     private static long scrubbers() {
         return Thread.getAllStackTraces().keySet().stream()
                 .filter(thread -> thread.getName().equals("paxos-storage-scrub"))

@@ -81,6 +81,31 @@ class SnapshotLifeTest {
     }
 
     @Test
+    void a_dismissal_that_could_not_be_made_durable_holds_unless_the_power_fails() throws Exception {
+        SnapshotStore.Id id = tried(10);
+        disk.directorySyncsFail = true;
+        assertThatThrownBy(() -> store().dismiss(id, true)).isInstanceOf(StorageException.class);
+        disk.directorySyncsFail = false;
+        assertThat(store().onTrial(1)).isNull();
+        assertThat(store().hasFailed(1)).isTrue();
+        assertThat(durable()).containsExactly("10.snap.trial");
+    }
+
+    @Test
+    void one_that_is_replaced_and_cannot_be_renamed_is_deleted_at_once_or_with_the_next() throws Exception {
+        counting(10);
+        disk.unrenamable = files(disk).get(0);
+        disk.deletesFail = true;
+        counting(20);
+        assertThat(kinds(disk)).containsExactly("10.snap", "20.snap");
+        disk.deletesFail = false;
+        counting(30);
+        assertThat(kinds(disk)).containsExactly("30.snap");
+        counting(40); // The disk would not let a file be deleted twice.
+        assertThat(kinds(disk)).containsExactly("40.snap");
+    }
+
+    @Test
     void one_that_is_settled_takes_the_place_of_the_one_before() throws Exception {
         counting(10);
         store().settle(tried(20));
@@ -232,5 +257,13 @@ class SnapshotLifeTest {
             assertThatThrownBy(call).isInstanceOf(StorageException.class).hasMessageContaining("closed");
         }
         assertThat(disk.operations).isEqualTo(operations);
+    }
+
+    @Test
+    void a_commit_during_which_the_store_is_closed_fails_and_leaves_nothing() throws Exception {
+        SnapshotStore.Writer writer = store().create(1, 5);
+        disk.beforeNextForce = storage::close;
+        assertThatThrownBy(writer::commit).isInstanceOf(StorageException.class).hasMessageContaining("closed");
+        assertThat(files(disk)).isEmpty();
     }
 }

@@ -2,6 +2,7 @@ package dev.multipaxos.storage;
 
 import static dev.multipaxos.storage.Fixture.SEGMENT_BYTES;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 
 import dev.multipaxos.spi.DiskSpace.Level;
 import dev.multipaxos.storage.Fixture.Stored;
@@ -23,7 +24,8 @@ class SparesTest extends SmallSegments {
     enum Outcome {
         MADE,
         NO_ROOM,
-        REFUSED
+        REFUSED,
+        THROWS
     }
 
     /** Only a file that cannot be made says that the disk is full. */
@@ -141,6 +143,18 @@ class SparesTest extends SmallSegments {
         assertThat(storage.space().level()).isEqualTo(Level.PLENTY);
     }
 
+    private static void surprise() {
+        throw new IllegalStateException("what no disk should throw");
+    }
+
+    @Test
+    void whatever_is_thrown_while_it_is_made_the_disk_counts_as_full() throws Exception {
+        write(1, 2);
+        disk.beforeNextSegment = SparesTest::surprise;
+        assertThatIllegalStateException().isThrownBy(this::work);
+        assertThat(storage.space().level()).isEqualTo(Level.FULL);
+    }
+
     @Test
     void it_is_tried_again_at_once_when_the_room_has_grown_by_a_segment() throws Exception {
         write(1, 2);
@@ -237,12 +251,14 @@ class SparesTest extends SmallSegments {
         Thread maker;
         MemoryDisk hanging = disk;
         synchronized (hanging) {
-            maker = runUntilItStands(background.remove());
+            maker = runUntilItStands(new FutureTask<>(background.remove(), true));
             assertThat(runUntilItStands(written).getState()).isEqualTo(Thread.State.WAITING);
             if (outcome == Outcome.NO_ROOM) {
                 leave(SEGMENT_BYTES + Reserve.SMALL_BYTES - 1);
             } else if (outcome == Outcome.REFUSED) {
                 disk.beforeNextSegment = () -> {};
+            } else if (outcome == Outcome.THROWS) {
+                disk.beforeNextSegment = SparesTest::surprise;
             }
         }
         assertThat(written.get(1, TimeUnit.MINUTES)).isEqualTo(3);

@@ -81,10 +81,12 @@ class WrappedKeysTest {
         private final CountDownLatch asked = new CountDownLatch(1);
         private final CountDownLatch over = new CountDownLatch(1);
         private boolean opened;
+        private volatile boolean holdsUpTheProcess;
 
         @Override
         public String current() {
             if (opened) {
+                holdsUpTheProcess = !Thread.currentThread().isDaemon();
                 asked.countDown();
                 try {
                     over.await();
@@ -118,6 +120,7 @@ class WrappedKeysTest {
             Snapshots.commit(storage, 1, 3, new byte[100]);
         }
         service.over.countDown();
+        assertThat(service.holdsUpTheProcess).isFalse();
         live(FileStorage.at(temp, service), written);
     }
 
