@@ -7,10 +7,13 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.Timeout.ThreadMode;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Whatever the bytes are: a valid thing or a {@link WireException}, and little memory. */
+@Timeout(value = 300, threadMode = ThreadMode.SEPARATE_THREAD) // On a short stack a refusal costs a fraction.
 class HostileBytesTest {
     /** Cases for each format. */
     private static final int CASES = 7_000;

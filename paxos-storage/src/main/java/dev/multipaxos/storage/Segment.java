@@ -1,5 +1,6 @@
 package dev.multipaxos.storage;
 
+import java.util.HexFormat;
 import java.util.regex.Pattern;
 
 /** One file of the journal. */
@@ -33,7 +34,7 @@ final class Segment {
     }
 
     static String name(long segment) {
-        return String.format(PREFIX + "%016x" + SUFFIX, segment);
+        return PREFIX + HexFormat.of().toHexDigits(segment) + SUFFIX;
     }
 
     static boolean isName(String name) {
