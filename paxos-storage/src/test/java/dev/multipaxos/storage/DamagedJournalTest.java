@@ -103,7 +103,7 @@ class DamagedJournalTest extends SmallSegments {
     @Test
     void a_batch_that_fills_its_segment_to_the_last_byte_tells_of_the_one_before() throws Exception {
         write(1, 1);
-        long room = Fixture.SEGMENT_BYTES - Places.batch(disk, Places.segment(disk, 0), 2);
+        long room = (long) Fixture.SEGMENT_BYTES - Places.batch(disk, Places.segment(disk, 0), 2);
         Stored last = Stored.of(1, 2, (int) (room - RecordLayout.headerLength(2) - RecordLayout.length(0)));
         last.appendTo(storage);
         storage.sync();
