@@ -56,7 +56,9 @@
     <skipITs>${skipTests}</skipITs>
     <!-- What the everyday build has time for; the profile "all" runs every test, and "nightly" measures coverage. -->
     <oldest-libraries.phase>none</oldest-libraries.phase>
-    <examples.processes>**/HelloCounterIT.java,**/DemoIT.java</examples.processes>
+    <planted-bugs.phase>none</planted-bugs.phase>
+    <surefire.excludes>**/*$*,**/PlantedBugsTest.java,**/RotMatrixTest.java,**/DeterminismTest.java,**/ExitTest.java</surefire.excludes>
+    <examples.processes>**/HelloCounterIT.java</examples.processes>
     <jacoco.skip>true</jacoco.skip>
     <argLine/>
     <!-- What is not published is not installed either. -->
@@ -297,7 +299,7 @@
           <artifactId>maven-surefire-plugin</artifactId>
           <version>3.6.1</version>
           <configuration>
-            <argLine>@{argLine} -Xmx1g -Dio.netty.leakDetection.level=paranoid</argLine>
+            <argLine>@{argLine} -Xmx1g -XX:+UseSerialGC -Dio.netty.leakDetection.level=paranoid</argLine>
           </configuration>
           <executions>
             <execution>
@@ -540,10 +542,13 @@
 
   <profiles>
     <profile>
-      <!-- all tests that start processes, and those with sockets once more with the oldest libraries -->
+      <!-- all tests that start processes, the planted bugs, the matrix of rot, and the tests with sockets once more with the oldest libraries -->
       <id>all</id>
       <properties>
         <oldest-libraries.phase>test</oldest-libraries.phase>
+        <planted-bugs.phase>test</planted-bugs.phase>
+        <!-- The first is the default. The planted bugs have an execution of their own. -->
+        <surefire.excludes>**/*$*,**/PlantedBugsTest.java</surefire.excludes>
         <examples.processes>**/*IT.java</examples.processes>
       </properties>
     </profile>

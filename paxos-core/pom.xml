@@ -66,7 +66,7 @@
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
           <forkCount>2</forkCount>
-          <argLine>@{argLine} -Xmx1g --add-reads dev.multipaxos=ch.qos.logback.classic,ch.qos.logback.core</argLine>
+          <argLine>@{argLine} -Xmx1g -XX:+UseSerialGC --add-reads dev.multipaxos=ch.qos.logback.classic,ch.qos.logback.core</argLine>
         </configuration>
       </plugin>
     </plugins>

@@ -113,6 +113,25 @@
         </configuration>
         <executions>
           <execution>
+            <!-- Alone, as it uses all processors. Each bug has classes of its own, which run too briefly for the optimizing compiler to pay. -->
+            <id>planted-bugs</id>
+            <phase>${planted-bugs.phase}</phase>
+            <goals>
+              <goal>test</goal>
+            </goals>
+            <configuration>
+              <forkCount>1</forkCount>
+              <argLine>@{argLine} -Xmx1g -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=256m -Dlogback.configurationFile=planted-bugs-logback.xml</argLine>
+              <useModulePath>false</useModulePath>
+              <includes>
+                <include>**/PlantedBugsTest.java</include>
+              </includes>
+              <excludes>
+                <exclude>**/*$*</exclude>
+              </excludes>
+            </configuration>
+          </execution>
+          <execution>
             <!-- those of whole nodes over TCP -->
             <id>oldest-libraries</id>
             <phase>${oldest-libraries.phase}</phase>

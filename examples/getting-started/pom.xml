@@ -116,7 +116,7 @@
         <maven.deploy.skip>true</maven.deploy.skip>
         <maven.install.skip>true</maven.install.skip>
         <skipTests>false</skipTests>
-        <skipITs>${skipTests}</skipITs>
+        <skipITs>true</skipITs>
       </properties>
       <build>
         <plugins>
@@ -180,6 +180,13 @@
           </plugin>
         </plugins>
       </build>
+    </profile>
+    <profile>
+      <!-- the test that starts processes, too -->
+      <id>all</id>
+      <properties>
+        <skipITs>${skipTests}</skipITs>
+      </properties>
     </profile>
   </profiles>
 </project>

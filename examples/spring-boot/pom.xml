@@ -119,6 +119,9 @@
           <exists>${basedir}/../../paxos-bom/pom.xml</exists>
         </file>
       </activation>
+      <properties>
+        <it.test>ManifestIT</it.test>
+      </properties>
       <build>
         <plugins>
           <plugin>
@@ -168,6 +171,13 @@
           </plugin>
         </plugins>
       </build>
+    </profile>
+    <profile>
+      <!-- the test that starts processes, too -->
+      <id>all</id>
+      <properties>
+        <it.test>*IT</it.test>
+      </properties>
     </profile>
     <profile>
       <!-- Netty 4.2 in place of 4.1 -->

@@ -30,7 +30,7 @@ public final class PlantedBugs {
     private static final String USAGE = """
             planted-bugs: plants each known bug in turn, and runs seed after seed until two of them have caught it.
 
-              --record      writes down which seeds did, for the everyday build, in paxos-testkit/src/test/resources/planted-bugs.md
+              --record      writes down which seeds did, for PlantedBugsTest, in paxos-testkit/src/test/resources/planted-bugs.md
               NAME …        only these bugs, those that are pending too; what is recorded of the others stays
 
             Ends with 0 if all were caught, each within 60 s, with 1 if one survived or could not be planted, with 2 if it was
@@ -107,8 +107,8 @@ public final class PlantedBugs {
         }
         long caught = all.stream().filter(searched -> searched.caught() != null).count();
         if (records) {
-            record(all); // of those that survived nothing is recorded, so the everyday build fails until they are
-            // dealt with
+            // Of those that survived nothing is recorded, so PlantedBugsTest fails until they are dealt with.
+            record(all);
         }
         out.println(
                 caught + " of " + all.size() + " caught, " + Plants.pending().size() + " pending");

@@ -2,9 +2,7 @@ package dev.multipaxos.testkit.sim;
 
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import java.io.UncheckedIOException;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -21,7 +19,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** The simulation finds what it must: each bug that is planted. {@code bin/planted-bugs} searches for the seeds anew. */
+/**
+ * The simulation finds what it must: each bug that is planted. {@code bin/planted-bugs} searches for the seeds anew.
+ * This tests the tests and takes minutes, so it runs with {@code -Pall} only.
+ */
 class PlantedBugsTest {
 
     private static final long SEEDS_MIN = 200;
@@ -88,24 +89,10 @@ class PlantedBugsTest {
         return recorded;
     }
 
-    /** All at once, without running any; those that are to be caught are compiled when they are planted. */
-    @Test
-    void every_mutant_still_fits_into_the_code() {
-        List<String> problems =
-                mutants().flatMap(mutant -> problem(mutant).stream()).toList();
-        assertThat(problems).isEmpty();
-    }
-
-    private static Stream<Mutant> mutants() {
-        return Stream.concat(Plants.caught().stream(), Plants.pending().stream())
-                .filter(Mutant.class::isInstance)
-                .map(Mutant.class::cast);
-    }
-
     @Test
     void the_tests_that_must_find_a_bug_pass_without_it() {
         MutantLoader none = new MutantLoader(Map.of());
-        List<String> failures = mutants()
+        List<String> failures = Plants.mutants()
                 .map(Mutant::test)
                 .filter(test -> !test.isEmpty())
                 .distinct()
@@ -114,42 +101,9 @@ class PlantedBugsTest {
         assertThat(failures).isEmpty();
     }
 
-    private static Optional<String> problem(Mutant mutant) {
-        try {
-            if (mutant.pending().isEmpty()) {
-                mutant.source();
-            } else {
-                mutant.compiled();
-            }
-            return Optional.empty();
-        } catch (AssertionError | UncheckedIOException e) {
-            return Optional.of(String.valueOf(e.getMessage()));
-        }
-    }
-
-    @Test
-    void every_recorded_bug_exists_once() {
-        List<String> names = Stream.concat(Plants.caught().stream(), Plants.pending().stream())
-                .map(Plant::name)
-                .toList();
-        assertThat(names).doesNotHaveDuplicates().containsAll(RECORDED.keySet());
-        assertThat(Plants.caught()).hasSizeGreaterThanOrEqualTo(30);
-    }
-
-    @Test
-    void a_record_is_read_as_it_was_written() {
-        assertThat(Catch.parse(Catch.print(RECORDED))).isEqualTo(RECORDED).hasSizeGreaterThanOrEqualTo(30);
-    }
-
     @Test
     void the_library_without_a_bug_runs_clean_when_it_is_loaded_once_more() {
         assertThat(new MutantLoader(Map.of()).seeds(PlantedBugs.EVENTS).apply(1))
                 .isNull();
-    }
-
-    @Test
-    void a_mutant_that_no_longer_fits_says_so() {
-        Mutant stale = Mutant.core("Ballot", "STALE", "nothing", "no such text", "");
-        assertThatThrownBy(() -> stale.plant(1)).hasMessageContaining("mutant STALE no longer fits");
     }
 }

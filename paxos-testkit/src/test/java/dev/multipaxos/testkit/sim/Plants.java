@@ -67,6 +67,11 @@ final class Plants {
         return ALL.stream().filter(plant -> !plant.pending().isEmpty()).toList();
     }
 
+    /** {@return those that are put into the source, whether they can be found or not} */
+    static Stream<Mutant> mutants() {
+        return ALL.stream().filter(Mutant.class::isInstance).map(Mutant.class::cast);
+    }
+
     /**
      * Finds a bug.
      *
