@@ -54,6 +54,7 @@ class FollowerReadsTest {
             NodeIdentity.of(1, HeapSnapshots.FOUNDING, Bytes.utf8("founding"), 1, 1, 1);
 
     private final List<Object> sent = new ArrayList<>();
+    private boolean isConnected = true;
     private final Mailbox<Inbox> mailbox = new Mailbox<>(1 << 20);
     private final Room room = new Room(10, 0);
     private final Execution<Void, Void> execution =
@@ -86,7 +87,7 @@ class FollowerReadsTest {
         InvocationHandler handler = (proxy, method, arguments) -> switch (method.getName()) {
             case "durablePosition" -> 0L;
             case "space" -> DiskSpace.PLENTY;
-            case "send" -> port == Transport.class && sent.add(arguments[1]);
+            case "send" -> port == Transport.class && isConnected && sent.add(arguments[1]);
             default -> null;
         };
         return port.cast(Proxy.newProxyInstance(port.getClassLoader(), new Class<?>[] {port}, handler));
@@ -123,5 +124,13 @@ class FollowerReadsTest {
                 .containsExactly(
                         frame(LEADER, new Edge.ReadIndex(FIRST_TOKEN + 1)),
                         frame(LEADER, new Edge.ReadIndex(FIRST_TOKEN + 2)));
+    }
+
+    @Test
+    void who_asks_learns_whether_the_transport_has_dropped_the_question() {
+        Outbox outbox = new Outbox(port(Transport.class), IDENTITY, journal, node -> false);
+        assertThat(outbox.send(LEADER, new Edge.ReadIndex(77))).isTrue();
+        isConnected = false;
+        assertThat(outbox.send(LEADER, new Edge.ReadIndex(78))).isFalse();
     }
 }

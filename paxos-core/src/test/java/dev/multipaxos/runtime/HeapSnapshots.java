@@ -25,7 +25,7 @@ public final class HeapSnapshots implements SnapshotStore {
     int readsLeft = Integer.MAX_VALUE;
 
     /** Changes one byte of it. */
-    void damage(int at) {
+    public void damage(int at) {
         byte[] changed = content.toArray();
         changed[at] ^= 1;
         content = Bytes.wrap(changed);

@@ -296,6 +296,32 @@ class LeasedReadsTest {
         assertThat(mailbox.drain()).as("no read comes back").isEmpty();
     }
 
+    private CompletableFuture<Integer> readWithin(long ageNanos) {
+        assertThat(room.enter(1, 0)).isTrue();
+        ReadCall<Integer> call =
+                new ReadCall<>(room, Freshness.within(Duration.ofNanos(ageNanos)), at -> 7, Long.MAX_VALUE);
+        reads.add(call.terms().guarantee(), call);
+        turn();
+        apply.work(10);
+        return call.future();
+    }
+
+    @Test
+    void a_state_is_confirmed_again_at_half_the_age_that_a_read_takes_and_answers_none_beyond_it() {
+        long age = 1_000_000_000;
+        nanos = 5 * age;
+        assertThat(readWithin(age)).as("it was never confirmed").isNotDone();
+        confirm();
+        nanos += age / 2;
+        assertThat(readWithin(age)).isCompletedWithValue(7);
+        assertThat(reads.isAsking()).isFalse();
+        nanos += age / 2;
+        assertThat(readWithin(age)).isCompletedWithValue(7);
+        assertThat(reads.isAsking()).isTrue();
+        nanos++;
+        assertThat(readWithin(age)).isNotDone();
+    }
+
     @Test
     void a_read_that_was_answered_is_not_confirmed_when_the_lease_has_ended() {
         CompletableFuture<Integer> read = read();

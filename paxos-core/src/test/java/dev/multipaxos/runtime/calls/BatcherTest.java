@@ -116,11 +116,12 @@ class BatcherTest {
         }
         turn();
         assertThat(driver.replica().openSlots()).isZero();
+        batcher.onOpenSessions(List.of(7L));
         assertThat(batcher.propose(driver, 0)).isFalse();
         disk.settle();
         turn();
         disk.settle();
-        assertThat(executed).hasSize(batches);
+        assertThat(executed).as("and so does a renewal").hasSize(batches + 1);
     }
 
     @Test
@@ -353,5 +354,43 @@ class BatcherTest {
         assertThat(executed)
                 .extracting(value -> ((Value.Batch) value).stampMillis())
                 .containsExactly(millis[0] - 10, millis[0]);
+    }
+
+    private long stamp(int batch) {
+        return ((Value.Batch) executed.get(batch)).stampMillis();
+    }
+
+    @Test
+    void log_time_runs_ahead_only_once_a_renewal_of_all_sessions_is_chosen() throws Exception {
+        long begun = 1_700_000_000_000L;
+        long[] wall = {begun};
+        Batcher timed = new Batcher(
+                BATCH_BYTES, room, new StampClock(() -> wall[0], () -> 0, () -> begun, () -> Long.MAX_VALUE, () -> {}));
+        wall[0] += 3_600_000;
+        assertThat(timed.propose(driver, 10_000_000)).isFalse();
+        timed.onOpenSessions(List.of(7L, 8L));
+        assertThat(timed.propose(driver, 20_000_000)).isTrue();
+        for (int i = 0; i < 2; i++) {
+            timed.add(command(10), null);
+            assertThat(timed.propose(driver, 30_000_000 + i * 10_000_000L)).isTrue();
+            driver.endTurn();
+            disk.settle();
+        }
+        assertThat(executedCounts()).containsExactly(2, 1, 1);
+        assertThat(stamp(1)).isEqualTo(begun + StampClock.NEAR_MILLIS);
+        assertThat(stamp(2)).isGreaterThan(stamp(1));
+    }
+
+    @Test
+    void a_clock_that_is_set_for_the_first_time_is_followed_in_the_batch_that_renews_all_sessions() {
+        long[] wall = {0};
+        Batcher timed = new Batcher(
+                BATCH_BYTES, room, new StampClock(() -> wall[0], () -> 0, () -> 0, () -> Long.MAX_VALUE, () -> {}));
+        wall[0] = 1_700_000_000_000L;
+        timed.onOpenSessions(List.of(7L));
+        assertThat(timed.propose(driver, 10_000_000)).isTrue();
+        driver.endTurn();
+        disk.settle();
+        assertThat(stamp(0)).isEqualTo(wall[0]);
     }
 }

@@ -6,6 +6,7 @@ import dev.multipaxos.runtime.loop.Job;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -39,6 +40,30 @@ class CallbacksThreadsTest {
         callbacks.execute(() -> second.complete(Thread.currentThread()));
         assertThat(List.of(first.join(), second.join(), Thread.currentThread())).doesNotHaveDuplicates();
         callbacks.finish();
+    }
+
+    @Test
+    void threads_end_when_nothing_waits_and_later_callbacks_are_watched_again() throws Exception {
+        List<Thread> threads = new CopyOnWriteArrayList<>();
+        callbacks.begin(work -> {
+            Thread thread = new Thread(work);
+            threads.add(thread);
+            return thread;
+        });
+        callbacks.finish();
+        callbacks.execute(() -> {});
+        for (Thread thread : threads) {
+            thread.join();
+        }
+        Semaphore blocked = new Semaphore(0);
+        CountDownLatch behind = new CountDownLatch(1);
+        callbacks.execute(blocked::acquireUninterruptibly);
+        callbacks.execute(behind::countDown);
+        try {
+            behind.await();
+        } finally {
+            blocked.release();
+        }
     }
 
     @Test

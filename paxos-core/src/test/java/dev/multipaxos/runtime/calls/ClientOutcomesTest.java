@@ -67,6 +67,17 @@ class ClientOutcomesTest {
     }
 
     @Test
+    void a_session_that_has_moved_is_answered_though_its_old_connection_closes() {
+        clients.watch(5, CONNECTION);
+        clients.watch(5, 10);
+        clients.forget(CONNECTION);
+        answer(1, 10);
+        assertThat(mailbox.drain())
+                .extracting(mail -> ((ClientReply) mail).connection())
+                .containsExactly(10L);
+    }
+
+    @Test
     void what_a_long_turn_has_taken_leaves_room_for_what_comes_meanwhile() {
         clients.watch(5, CONNECTION);
         clients.watch(6, 10);

@@ -128,6 +128,17 @@ class PendingProposalsTest {
     }
 
     @Test
+    void a_node_is_not_idle_until_its_call_is_answered() {
+        added();
+        assertThat(proposals.isIdle()).isFalse();
+        openSession();
+        proposals.submit(leader, 0);
+        assertThat(proposals.isIdle()).isFalse();
+        outcomes.ended(CommandAt.of(leader.taken.get(0)), ClientMessage.Status.OK, Bytes.utf8("done"));
+        assertThat(proposals.isIdle()).isTrue();
+    }
+
+    @Test
     void what_is_refused_for_want_of_room_has_never_left() {
         ProposeCall<String> left = added();
         openSession();

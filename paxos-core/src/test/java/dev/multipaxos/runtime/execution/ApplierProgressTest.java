@@ -131,6 +131,7 @@ class ApplierProgressTest {
         apply.run(() -> published.add(apply.executedUpTo()));
         work();
         assertThat(published.get(0)).isBetween(1L, 99L);
+        assertThat(told).containsSubsequence("flush", "executes 100");
     }
 
     @Test
@@ -171,6 +172,8 @@ class ApplierProgressTest {
     void a_witness_keeps_a_snapshot_of_slots_that_it_has_gone_through_and_does_so_once() throws IOException {
         SnapshotStore.Id id = snapshot(3);
         execute(1, 3);
+        work();
+        assertThat(apply.covered()).as("it has no snapshot yet").isZero();
         apply.install(id);
         apply.install(id);
         work();

@@ -15,6 +15,7 @@ import dev.multipaxos.runtime.HeapSnapshots;
 import dev.multipaxos.runtime.session.SessionRules;
 import dev.multipaxos.runtime.session.Sessions;
 import dev.multipaxos.spi.SnapshotStore;
+import dev.multipaxos.spi.StorageException;
 import dev.multipaxos.wire.Command;
 import dev.multipaxos.wire.Commands;
 import dev.multipaxos.wire.Levels;
@@ -162,6 +163,7 @@ class RestoredStateTest {
                 .isEqualTo(2);
         assertThat(restored.levels().now()).isEqualTo(Levels.MEMBERS);
         assertThat(restored.sessionCount()).isOne();
+        assertThat(restored.openSessions()).hasSize(1);
         assertThat(restored.logTimeMillis()).isEqualTo(1_000);
     }
 
@@ -203,6 +205,18 @@ class RestoredStateTest {
                 .hasMessageStartingWith("node 1 runs version 3 of the application")
                 .hasMessageNotContainingAny("library", "Limits");
         assertThat(execution.openSessions()).isEmpty();
+        assertThat(trials.told).isEmpty();
+    }
+
+    @Test
+    void a_snapshot_that_is_only_kept_counts_if_it_is_whole() throws IOException {
+        assertThat(restorer.keep(snapshot(0)).header().slot()).isEqualTo(SLOT);
+        assertThat(trials.told).containsExactly("settled");
+
+        trials.told.clear();
+        SnapshotStore.Id id = snapshot(0);
+        trials.heap.damage((int) id.bytes() - 1);
+        assertThatThrownBy(() -> restorer.keep(id)).isInstanceOf(StorageException.class);
         assertThat(trials.told).isEmpty();
     }
 

@@ -193,4 +193,19 @@ class LogReaderTest {
             reader.finish();
         }
     }
+
+    @Test
+    @Timeout(60)
+    void the_finish_ends_a_thread_that_waits_for_a_question() throws Exception {
+        LogReader reader = reader(SlotRanges.EMPTY, 0);
+        FutureTask<Boolean> step = new FutureTask<>(reader::step);
+        Thread thread = new Thread(step);
+        thread.setDaemon(true);
+        thread.start();
+        while (thread.isAlive() && thread.getState() != Thread.State.WAITING) {
+            Thread.onSpinWait();
+        }
+        reader.finish();
+        assertThat(step.get()).isFalse();
+    }
 }

@@ -42,6 +42,9 @@ class HandoverTest {
     void a_ring_ends_one_wait_and_the_finish_ends_all() throws Exception {
         handover.ring();
         assertThat(handover.await(0)).isTrue();
+        CompletableFuture<Boolean> rung = waiting();
+        handover.ring();
+        assertThat(rung.get()).isTrue();
         CompletableFuture<Boolean> more = waiting();
         handover.finish();
         assertThat(more.get()).isFalse();

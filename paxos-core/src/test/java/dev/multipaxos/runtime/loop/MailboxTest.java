@@ -143,6 +143,16 @@ class MailboxTest {
     }
 
     @Test
+    void a_letter_wakes_the_loop_and_keeps_it_from_sleeping() {
+        List<String> woken = new ArrayList<>();
+        mailbox.wakeBy(() -> woken.add("woken"));
+        assertThat(mailbox.hasMail()).isFalse();
+        mailbox.add(new Letter(1, 1));
+        assertThat(woken).hasSize(1);
+        assertThat(mailbox.hasMail()).isTrue();
+    }
+
+    @Test
     void a_poke_wakes_without_a_letter() {
         mailbox.poke();
         mailbox.await(60_000_000_000L);

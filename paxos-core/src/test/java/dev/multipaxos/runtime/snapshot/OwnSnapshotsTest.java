@@ -110,6 +110,46 @@ class OwnSnapshotsTest {
         assertThat(node.trims).endsWith(new Trim(12, 0));
     }
 
+    /** A member needs all of the log, which is let go of once the journal has grown by more than so much. */
+    private void assertHeldFor(long bytes, Stateless state) throws Exception {
+        SnapshottingNode node = new SnapshottingNode(store, NO_TRIAL, NEW, new Standing(), state);
+        node.needed = 1;
+        node.grow(0);
+        node.snapshotAt(5);
+        node.grow(bytes);
+        assertThat(node.trims).isEmpty();
+        node.grow(2_000);
+        assertThat(node.trimmedUpTo()).isEqualTo(5);
+    }
+
+    @Test
+    void the_log_does_not_grow_for_ever_behind_who_is_being_sent_a_snapshot() throws Exception {
+        assertHeldFor(12_000, new Stateless());
+    }
+
+    @Test
+    void more_of_the_log_stays_behind_a_large_snapshot() throws Exception {
+        assertHeldFor(40_000, new Stateless() {
+            @Override
+            public Snapshot snapshot() {
+                return out -> out.write(new byte[10_000]);
+            }
+        });
+    }
+
+    @Test
+    void one_that_cannot_be_read_for_a_member_is_taken_again_though_nothing_was_executed() throws Exception {
+        SnapshottingNode node = new SnapshottingNode(store, NO_TRIAL, restored(5, 5));
+        node.snapshots().want(false);
+        node.work();
+        assertThat(node.taken).isEmpty();
+        node.snapshots().want(true);
+        node.work();
+        node.snapshotAt(5);
+        assertThat(node.taken).containsExactly(5L);
+        assertThat(node.snapshots().view().writtenMillis()).isNotEqualTo(77);
+    }
+
     @Test
     void a_members_snapshot_stands_for_the_log_unless_this_node_has_one_that_goes_as_far() throws Exception {
         SnapshottingNode node = new SnapshottingNode(store, RETENTION, NEW);
@@ -153,6 +193,30 @@ class OwnSnapshotsTest {
         assertThat(node.trimmedUpTo()).isEqualTo(7);
     }
 
+    /** {@return how many sweeps it takes until a repair succeeds that has failed so often} */
+    private int sweepsAfter(int failures, SnapshottingNode node) throws Exception {
+        store.full = true;
+        for (int i = 0; i < failures; i++) {
+            node.snapshots().want(true);
+            node.work();
+        }
+        store.full = false;
+        node.taken.clear();
+        int sweeps = 0;
+        while (node.taken.isEmpty() && sweeps < 1_000) {
+            node.sweep();
+            sweeps++;
+        }
+        return sweeps;
+    }
+
+    @Test
+    void the_pause_doubles_with_each_repair_that_fails_in_a_row() throws Exception {
+        SnapshottingNode node = new SnapshottingNode(store, NO_TRIAL, restored(5, 5));
+        assertThat(sweepsAfter(2, node)).isEqualTo(101);
+        assertThat(sweepsAfter(1, node)).isEqualTo(51);
+    }
+
     @Test
     void a_members_snapshot_that_ends_at_the_last_damaged_slot_is_the_repair() {
         SnapshottingNode node = new SnapshottingNode(store, RETENTION, new Past(Snapshots.View.NONE, 0, 0, 0, 7));
@@ -193,7 +257,20 @@ class OwnSnapshotsTest {
         node.executeUpTo(7);
         node.snapshots().want(false);
         node.work();
+        node.executeUpTo(8);
+        node.grow(1_000);
         assertThat(node.taken).containsExactly(6L, 7L);
+    }
+
+    @Test
+    void what_such_a_store_stands_for_does_not_shorten_a_trial() throws Exception {
+        SnapshottingNode node = new SnapshottingNode(store, RETENTION, NEW, new Standing(), new Stored());
+        node.executeUpTo(5);
+        for (int i = 0; i < 10; i++) {
+            node.grow(1_000);
+        }
+        node.snapshotAt(6);
+        assertThat(store.onTrial(1)).isNotNull();
     }
 
     @Test

@@ -109,6 +109,13 @@ class SnapshotReceiverTest {
     }
 
     @Test
+    void a_silent_provider_is_asked_on_while_there_is_no_other() {
+        offer(1, id);
+        pass(SnapshotReceiver.PROVIDER_NANOS_MAX);
+        assertThat(host.said).containsExactly(request(0, PART), request(0, PART));
+    }
+
+    @Test
     void what_has_come_is_not_given_up_for_an_offer_that_is_old_or_of_no_use_any_more() {
         offer(1, theirs.put(70, new byte[BYTES]));
         offer(2, theirs.put(60, new byte[10]));

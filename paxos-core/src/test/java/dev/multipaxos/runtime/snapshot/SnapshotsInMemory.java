@@ -26,6 +26,7 @@ final class SnapshotsInMemory implements SnapshotStore {
     int openWriters;
     boolean dismissed;
     boolean restoreFailed;
+    boolean settleFails;
 
     @Nullable
     Id tried; // the one that is on trial
@@ -60,7 +61,10 @@ final class SnapshotsInMemory implements SnapshotStore {
     }
 
     @Override
-    public void settle(Id id) {
+    public void settle(Id id) throws StorageException {
+        if (settleFails) {
+            throw new StorageException(StorageException.Code.IO_FAILED, "input/output error", null);
+        }
         tried = null;
     }
 

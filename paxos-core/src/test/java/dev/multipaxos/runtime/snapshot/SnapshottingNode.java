@@ -81,6 +81,7 @@ final class SnapshottingNode implements SnapshotEvents, ExecutionEvents {
     final List<Trim> trims = new ArrayList<>();
     final List<Long> taken = new ArrayList<>(); // the slots, as the listener has heard them
     final List<Long> installed = new ArrayList<>(); // the same
+    final List<Long> covered = new ArrayList<>(); // up to which the core has heard that the log is stood for
     final SnapshotJob job;
     long needed = Long.MAX_VALUE; // the lowest slot that a member needs behind the snapshot that it is being sent
 
@@ -124,7 +125,7 @@ final class SnapshottingNode implements SnapshotEvents, ExecutionEvents {
         job = new SnapshotJob(1, HeapSnapshots.FOUNDING, store, mailbox, TimeSource.SYSTEM, meters);
         JournalWriter writer = new JournalWriter(storage(), 1, standing, new Mailbox<JournalEvents>(100));
         journal = JournalHost.onThread(writer, () -> {});
-        JournalTrim trim = new JournalTrim(1, retention, past, journal, this::lowestNeeded, slot -> {});
+        JournalTrim trim = new JournalTrim(1, retention, past, journal, this::lowestNeeded, covered::add);
         snapshots = new Snapshots(1, retention, past, apply, job, writer, trim, event -> event.accept(listener));
     }
 

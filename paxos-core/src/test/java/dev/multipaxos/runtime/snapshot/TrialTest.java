@@ -50,6 +50,43 @@ class TrialTest {
     }
 
     @Test
+    void it_ends_when_the_disk_has_little_room() throws Exception {
+        SnapshottingNode node = new SnapshottingNode(store, RETENTION, NEW);
+        node.snapshotAt(5);
+        node.snapshots().onRoom(false);
+        node.sweep();
+        assertThat(node.trims).isEmpty();
+        assertThat(node.covered).isEmpty();
+        node.snapshots().onRoom(true);
+        node.sweep();
+        assertThat(node.trimmedUpTo()).isEqualTo(5);
+        assertThat(node.covered).containsExactly(5L);
+    }
+
+    @Test
+    void it_ends_when_a_member_needs_a_snapshot() throws Exception {
+        SnapshottingNode node = new SnapshottingNode(store, RETENTION, NEW);
+        node.executeUpTo(5);
+        node.snapshots().want(false);
+        node.work();
+        assertThat(store.latest(1)).isEqualTo(store.ids.get(5L)).isNotNull();
+    }
+
+    @Test
+    void a_snapshot_that_cannot_be_made_to_count_is_replaced_and_the_log_stays_until_then() throws Exception {
+        SnapshottingNode node = new SnapshottingNode(store, RETENTION.withSnapshotEveryBytes(0), NEW);
+        node.snapshotAt(5);
+        store.settleFails = true;
+        node.grow(10_000);
+        assertThat(node.trims).isEmpty();
+        for (int i = 0; i < 60; i++) {
+            node.sweep();
+        }
+        assertThat(node.taken).containsExactly(5L, 5L);
+        assertThat(node.trimmedUpTo()).isEqualTo(5);
+    }
+
+    @Test
     void once_restore_has_failed_the_log_stays_whatever_room_it_takes() throws Exception {
         store.dismissed = true;
         store.restoreFailed = true;
@@ -98,6 +135,20 @@ class TrialTest {
         assertThat(node.trimmedUpTo()).isEqualTo(3);
     }
 
+    /** The log is trimmed up to slot 3, and the snapshot of that has so many of its ten bytes. */
+    private long countingBehindATrim(int bytes) {
+        store.contents.put(store.put(3, new byte[10]), new byte[bytes]);
+        store.tried = store.put(5, new byte[10]);
+        return new SnapshottingNode(store, RETENTION, NEW).job.endTrial(false, 3);
+    }
+
+    @Test
+    void a_snapshot_that_a_start_has_read_in_part_is_dismissed_behind_a_trim_only_if_the_last_is_whole() {
+        assertThat(countingBehindATrim(10)).isEqualTo(3);
+        assertThat(countingBehindATrim(9)).isEqualTo(5);
+        assertThat(store.openReaders).isZero();
+    }
+
     @Test
     void a_snapshot_that_a_start_has_read_in_part_counts_if_the_log_never_had_what_is_in_it() throws Exception {
         SnapshottingNode node = startedInPart(5);
@@ -123,12 +174,39 @@ class TrialTest {
 
             node.vouchFor(5);
             assertThat(step.get()).isTrue();
+            assertThat(store.ids).containsOnlyKeys(5L);
             node.work();
             assertThat(answer).isCompletedWithValue(5L);
         } finally {
             node.job.finish();
             thread.join();
         }
+    }
+
+    @Test
+    @Timeout(60)
+    void the_thread_that_writes_is_woken_for_the_end_of_a_trial_and_for_its_own() throws Exception {
+        SnapshottingNode node = new SnapshottingNode(store, RETENTION, NEW);
+        node.snapshotAt(5);
+        FutureTask<Boolean> settling = waitingStep(node.job);
+        node.snapshots().onRoom(true);
+        node.snapshots().sweep();
+        assertThat(settling.get()).isTrue();
+        assertThat(store.onTrial(1)).isNull();
+
+        FutureTask<Boolean> last = waitingStep(node.job);
+        node.job.finish();
+        assertThat(last.get()).isFalse();
+    }
+
+    private static FutureTask<Boolean> waitingStep(SnapshotJob job) throws InterruptedException {
+        FutureTask<Boolean> step = new FutureTask<>(job::step);
+        Thread thread = new Thread(step);
+        thread.setDaemon(true);
+        thread.start();
+        awaitState(thread, Thread.State.WAITING);
+        assertThat(step.isDone()).isFalse();
+        return step;
     }
 
     private static void awaitState(Thread thread, Thread.State state) throws InterruptedException {
