@@ -59,7 +59,7 @@ final class Journal {
             throw new IllegalStateException(
                     segment.name + " has the key of another life, which must not be used again");
         }
-        this.file = directory.disk().open(segment.name, true);
+        this.file = directory.disk().forJournal(segment.name, directory.disk().open(segment.name, true));
         this.end = found.end();
         this.crc = found.crc();
         this.number = found.batch();
@@ -178,6 +178,7 @@ final class Journal {
         } finally {
             left.close();
         }
+        file = directory.disk().forJournal(spare.name(), file);
         segment = Segment.begin(header);
         end = SegmentHeader.BYTES;
         keysAsked = false;

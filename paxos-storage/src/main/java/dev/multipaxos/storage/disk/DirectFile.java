@@ -15,7 +15,8 @@ import org.jspecify.annotations.Nullable;
 final class DirectFile implements DiskFile {
     private static final int BYTES = 1024 * 1024;
 
-    private static final @Nullable OpenOption DIRECT = direct();
+    /** The option of a file that is read and written past the page cache; null if this JDK has none. */
+    static final @Nullable OpenOption DIRECT = direct();
 
     /** What disks and file systems agree on where nobody tells. */
     private static final int BLOCK_BYTES_DEFAULT = 4096;

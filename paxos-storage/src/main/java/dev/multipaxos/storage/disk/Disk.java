@@ -59,6 +59,19 @@ public interface Disk {
     DiskFile openPastCache(String name) throws IOException;
 
     /**
+     * Makes a file fast to write for whoever forces each write, goes on where the last one ended, and does nothing else
+     * with it.
+     *
+     * @param name its name
+     * @param open the file, of its full size, with all that was written to it forced
+     * @return that file; or another, which takes its place, and then that one is closed
+     * @throws IOException if that failed; the file that was given may be closed then
+     */
+    default DiskFile forJournal(String name, DiskFile open) throws IOException {
+        return open;
+    }
+
+    /**
      * Gives a file another name; what had that name before is replaced. One step: afterwards it is done or it is not.
      *
      * @param from the old name

@@ -35,6 +35,11 @@ public final class FileSystemDisk implements Disk {
 
     private final Path directory;
 
+    /** Null until it is needed; to find out, the table of mounts has to be read. */
+    private @Nullable Boolean suitsDirectWrites; // guarded by this
+
+    private @Nullable DirectWrites journal; // the last one; guarded by this
+
     /**
      * Stands for a directory; touches nothing yet.
      *
@@ -87,6 +92,25 @@ public final class FileSystemDisk implements Disk {
     @Override
     public @Nullable DiskFile openPastCache(String name) throws IOException {
         return DirectFile.open(directory.resolve(name));
+    }
+
+    @Override
+    public synchronized DiskFile forJournal(String name, DiskFile open) throws IOException {
+        if (suitsDirectWrites == null) {
+            suitsDirectWrites = DirectWrites.suits(directory);
+        }
+        DirectWrites direct = suitsDirectWrites ? DirectWrites.open(directory.resolve(name), journal) : null;
+        if (direct == null) {
+            return open;
+        }
+        journal = direct;
+        try {
+            open.close();
+        } catch (IOException e) {
+            direct.close();
+            throw e;
+        }
+        return direct;
     }
 
     @Override
