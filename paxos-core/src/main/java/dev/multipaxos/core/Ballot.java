@@ -1,5 +1,7 @@
 package dev.multipaxos.core;
 
+import org.jspecify.annotations.Nullable;
+
 /**
  * The number of one leader's term: totally ordered, first by round, then by node. A node uses one ballot for all its roles
  * and never the same ballot in two lives.
@@ -47,6 +49,17 @@ public record Ballot(long round, int node) implements Comparable<Ballot> {
      */
     public Ballot max(Ballot other) {
         return isBelow(other) ? other : this;
+    }
+
+    /** Written out, as every slot is compared many times: what a record brings is slow until it is compiled. */
+    @Override
+    public boolean equals(@Nullable Object other) {
+        return other instanceof Ballot that && round == that.round && node == that.node;
+    }
+
+    @Override
+    public int hashCode() {
+        return 31 * Long.hashCode(round) + node;
     }
 
     @Override

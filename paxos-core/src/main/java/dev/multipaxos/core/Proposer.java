@@ -45,6 +45,9 @@ final class Proposer {
      */
     private static final long IN_FLIGHT_BYTES_MAX = 8 << 20;
 
+    /** With so much in flight, messages that only tell of choices would take a tenth of the members' time. */
+    private static final long BUSY_BYTES = 8 << 10;
+
     private final int self;
     private final Parameters parameters;
     private final Members members;
@@ -361,8 +364,14 @@ final class Proposer {
         }
     }
 
-    /** Whether the watermark has moved since everybody was told; who asks sees to telling them. */
+    /**
+     * Whether the watermark has moved since everybody was told; who asks sees to telling them. While much is in flight
+     * it waits for the next proposal, or for the choice of what is in flight: one of them comes within a round trip.
+     */
     boolean takeUnsaidWatermark() {
+        if (bytesInFlight >= BUSY_BYTES) {
+            return false;
+        }
         boolean unsaid = saidUpTo < learner.chosenUpTo();
         saidUpTo = learner.chosenUpTo();
         return unsaid;

@@ -12,6 +12,7 @@ import dev.multipaxos.runtime.loop.LeaseClock;
 import dev.multipaxos.runtime.loop.Mail;
 import dev.multipaxos.runtime.loop.Mailbox;
 import dev.multipaxos.runtime.loop.NodeSettings;
+import dev.multipaxos.runtime.loop.OutOfLine;
 import dev.multipaxos.runtime.loop.TimeSource;
 import dev.multipaxos.runtime.peer.NodeIdentity;
 import dev.multipaxos.runtime.peer.PeerGate;
@@ -55,6 +56,7 @@ final class EventLoop implements Job {
     private final LeaseClock lease;
     private final Leadership leadership;
     private final Intake intake;
+    private final ApplyAlarm alarm;
     private final LevelWatch levels;
     private final MembersWatch members;
     private final MemberChanges changes;
@@ -102,6 +104,7 @@ final class EventLoop implements Job {
         this.lease = lease;
         this.leadership = new Leadership(settings.node(), parts, clock);
         this.intake = new Intake(settings, parts, leadership, clock);
+        this.alarm = new ApplyAlarm(settings, parts, intake);
         this.levels = new LevelWatch(settings.node(), parts, clock);
         this.members = new MembersWatch(settings, identity, parts, lease, clock);
         this.changes = new MemberChanges(settings, identity, parts, leadership, intake.disks(), clock);
@@ -146,6 +149,7 @@ final class EventLoop implements Job {
         lookAround();
         tick();
         speak();
+        alarm.set(executedTold);
     }
 
     /** Takes a turn of a hosted node in which so many ticks pass, perhaps none, and deadlines are looked at. */
@@ -229,10 +233,10 @@ final class EventLoop implements Job {
         leadership.handOvers().notice();
         submit();
         lease.heldUntil(replica.leaseUntil()); // before a promise leaves that ends it
-        driver.endTurn();
+        OutOfLine.run(driver::endTurn);
         leadership.notice();
         while (submit()) { // what became durable has made room
-            driver.endTurn();
+            OutOfLine.run(driver::endTurn);
         }
         lease.heldUntil(replica.leaseUntil());
         push();
@@ -311,6 +315,7 @@ final class EventLoop implements Job {
     /** Does that part of a sweep which no host does for all of its groups together. */
     private void sweepGroup(long nowNanos) {
         expireCalls(nowNanos);
+        parts.apply().hurry();
         parts.snapshots().sweep();
         parts.raising().look();
         leadership.retry();

@@ -2,6 +2,7 @@ package dev.multipaxos.runtime;
 
 import dev.multipaxos.runtime.loop.Job;
 import dev.multipaxos.runtime.loop.Mailbox;
+import dev.multipaxos.runtime.loop.OutOfLine;
 import dev.multipaxos.spi.Transport;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -84,7 +85,7 @@ final class HostedLoop implements Job {
         }
         due.set(false); // before the mail is taken: who comes later rings again
         try {
-            loop.turn();
+            OutOfLine.run(loop::turn);
         } catch (Throwable failure) { // told to the node by the thread that waits
             thrown = failure;
         }

@@ -2,7 +2,6 @@ package dev.multipaxos.wire;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;
-import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.MessageLite;
 import com.google.protobuf.Parser;
 import com.google.protobuf.UnsafeByteOperations;
@@ -10,7 +9,6 @@ import com.google.protobuf.WireFormat;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.core.Configuration;
 import dev.multipaxos.wire.ClientMessage.Status;
-import dev.multipaxos.wire.Content.Said;
 import dev.multipaxos.wire.ReadTerms.Guarantee;
 import dev.multipaxos.wire.proto.ClientProto;
 import dev.multipaxos.wire.proto.ClientProto.ClientHead;
@@ -66,7 +64,9 @@ public final class ClientCodec {
      * @return the head with its length
      */
     static Bytes head(Said said) {
-        return Head.delimited(new HeadContent(said));
+        HeadWriter out = new HeadWriter();
+        said.writeTo(out);
+        return out.finish();
     }
 
     /**
@@ -143,14 +143,14 @@ public final class ClientCodec {
 
     private static Said of(ClientMessage message) {
         if (message instanceof ClientMessage.Submit submit) {
-            return Said.generated(
+            return new Said(
                     ClientHead.SUBMIT_FIELD_NUMBER,
                     ClientProto.Submit.newBuilder()
                             .setId(submit.id())
                             .setBodyBytes(submit.commands().length())
                             .build());
         } else if (message instanceof ClientMessage.Query query) {
-            return Said.generated(
+            return new Said(
                     ClientHead.QUERY_FIELD_NUMBER,
                     ClientProto.Query.newBuilder()
                             .setId(query.id())
@@ -163,7 +163,7 @@ public final class ClientCodec {
                             .setKnown(query.known())
                             .build());
         } else if (message instanceof ClientMessage.QueryResult result) {
-            return Said.generated(
+            return new Said(
                     ClientHead.QUERY_RESULT_FIELD_NUMBER,
                     ClientProto.QueryResult.newBuilder()
                             .setId(result.id())
@@ -172,7 +172,7 @@ public final class ClientCodec {
                             .setSlot(result.slot())
                             .build());
         } else if (message instanceof ClientMessage.NotLeader refusal) {
-            return Said.generated(ClientHead.NOT_LEADER_FIELD_NUMBER, toProto(refusal));
+            return new Said(ClientHead.NOT_LEADER_FIELD_NUMBER, toProto(refusal));
         } else if (message instanceof ClientMessage.Operate asked) {
             return OperatorFields.of(asked);
         } else if (message instanceof ClientMessage.Operated answer) {
@@ -189,7 +189,7 @@ public final class ClientCodec {
 
     private static Said ofMembers(ClientMessage message) {
         if (message instanceof ClientMessage.Describe question) {
-            return Said.generated(
+            return new Said(
                     ClientHead.DESCRIBE_FIELD_NUMBER,
                     MembersProto.Describe.newBuilder().setId(question.id()).build());
         } else if (message instanceof ClientMessage.Description answer) {
@@ -200,11 +200,11 @@ public final class ClientCodec {
                     .setLeader(answer.leader())
                     .setRegister(wrapped(RegisterCodec.encode(answer.register())));
             answer.contacts().forEach(contact -> proto.addContacts(RegisterCodec.toProto(contact)));
-            return Said.generated(ClientHead.DESCRIPTION_FIELD_NUMBER, proto.build());
+            return new Said(ClientHead.DESCRIPTION_FIELD_NUMBER, proto.build());
         } else if (message instanceof ClientMessage.ChangeMembers change) {
-            return Said.generated(ClientHead.WISH_FIELD_NUMBER, RegisterCodec.toProto(change.wish()));
+            return new Said(ClientHead.WISH_FIELD_NUMBER, RegisterCodec.toProto(change.wish()));
         } else if (message instanceof ClientMessage.ChangeProgress change) {
-            return Said.generated(ClientHead.PROGRESS_FIELD_NUMBER, RegisterCodec.toProto(change.progress()));
+            return new Said(ClientHead.PROGRESS_FIELD_NUMBER, RegisterCodec.toProto(change.progress()));
         }
         throw new IllegalStateException("no encoding for " + message.getClass());
     }
@@ -400,19 +400,5 @@ public final class ClientCodec {
             case ClientProto.Status.STATUS_REFUSED_VALUE -> Status.REFUSED;
             default -> throw Head.unknownKind("status", number);
         };
-    }
-
-    /** A {@code ClientHead}. */
-    private record HeadContent(Said said) implements Content {
-        @Override
-        public int size() {
-            return Head.sizeOfMessage(said.kind(), said.content().size());
-        }
-
-        @Override
-        public void writeTo(CodedOutputStream out) throws IOException {
-            Head.startMessage(out, said.kind(), said.content().size());
-            said.content().writeTo(out);
-        }
     }
 }

@@ -4,7 +4,6 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.Parser;
 import dev.multipaxos.bytes.Bytes;
-import dev.multipaxos.wire.Content.Said;
 import dev.multipaxos.wire.proto.MembersProto;
 import dev.multipaxos.wire.proto.PeerProto;
 import dev.multipaxos.wire.proto.PeerProto.PeerHead;
@@ -35,14 +34,14 @@ final class EdgeFields {
 
     static Said of(Edge edge) {
         if (edge instanceof Edge.Forward forward) {
-            return Said.generated(
+            return new Said(
                     PeerHead.FORWARD_FIELD_NUMBER,
                     PeerProto.Forward.newBuilder()
                             .setId(forward.id())
                             .setBodyBytes(forward.commands().length())
                             .build());
         } else if (edge instanceof Edge.ForwardRefused refused) {
-            return Said.generated(
+            return new Said(
                     PeerHead.FORWARD_REFUSED_FIELD_NUMBER,
                     PeerProto.ForwardRefused.newBuilder()
                             .setId(refused.id())
@@ -50,7 +49,7 @@ final class EdgeFields {
                             .setLeader(refused.leader())
                             .build());
         } else if (edge instanceof Edge.CommandRefused refused) {
-            return Said.generated(
+            return new Said(
                     PeerHead.FORWARD_REFUSED_FIELD_NUMBER,
                     PeerProto.ForwardRefused.newBuilder()
                             .setId(-refused.forward())
@@ -59,11 +58,11 @@ final class EdgeFields {
                             .setWhy(refused.why())
                             .build());
         } else if (edge instanceof Edge.ReadIndex question) {
-            return Said.generated(
+            return new Said(
                     PeerHead.READ_INDEX_FIELD_NUMBER,
                     PeerProto.ReadIndex.newBuilder().setId(question.id()).build());
         } else if (edge instanceof Edge.ReadIndexReply reply) {
-            return Said.generated(
+            return new Said(
                     PeerHead.READ_INDEX_REPLY_FIELD_NUMBER,
                     PeerProto.ReadIndexReply.newBuilder()
                             .setId(reply.id())
@@ -72,11 +71,11 @@ final class EdgeFields {
                             .setLeader(reply.leader())
                             .build());
         } else if (edge instanceof Edge.HandOver wanted) {
-            return Said.generated(
+            return new Said(
                     PeerHead.HAND_OVER_FIELD_NUMBER,
                     PeerProto.HandOver.newBuilder().setTo(wanted.to()).build());
         } else if (edge instanceof Edge.HandOverRefused refused) {
-            return Said.generated(
+            return new Said(
                     PeerHead.HAND_OVER_REFUSED_FIELD_NUMBER,
                     PeerProto.HandOverRefused.newBuilder()
                             .setTo(refused.to())
@@ -88,11 +87,11 @@ final class EdgeFields {
 
     private static Said ofStorages(Edge edge) {
         if (edge instanceof Edge.DiskFull full) {
-            return Said.generated(
+            return new Said(
                     PeerHead.DISK_FULL_FIELD_NUMBER,
                     PeerProto.DiskFull.newBuilder().setWhy(full.why()).build());
         } else if (edge instanceof Edge.CopyDigest digest) {
-            return Said.generated(
+            return new Said(
                     PeerHead.COPY_DIGEST_FIELD_NUMBER,
                     PeerProto.CopyDigest.newBuilder()
                             .setUpTo(digest.upTo())
@@ -104,9 +103,9 @@ final class EdgeFields {
                             .setState(digest.state().orElse(0))
                             .build());
         } else if (edge instanceof Edge.PinRequest) {
-            return Said.generated(PeerHead.PIN_REQUEST_FIELD_NUMBER, PeerProto.PinRequest.getDefaultInstance());
+            return new Said(PeerHead.PIN_REQUEST_FIELD_NUMBER, PeerProto.PinRequest.getDefaultInstance());
         } else if (edge instanceof Edge.PinReply reply) {
-            return Said.generated(
+            return new Said(
                     PeerHead.PIN_REPLY_FIELD_NUMBER,
                     PeerProto.PinReply.newBuilder()
                             .setStorageId(reply.storageId())
@@ -119,11 +118,11 @@ final class EdgeFields {
         if (edge instanceof Edge.Addresses addresses) {
             MembersProto.Contacts.Builder known = MembersProto.Contacts.newBuilder();
             addresses.contacts().forEach(contact -> known.addContacts(RegisterCodec.toProto(contact)));
-            return Said.generated(PeerHead.CONTACTS_FIELD_NUMBER, known.build());
+            return new Said(PeerHead.CONTACTS_FIELD_NUMBER, known.build());
         } else if (edge instanceof Edge.ChangeMembers change) {
-            return Said.generated(PeerHead.WISH_FIELD_NUMBER, RegisterCodec.toProto(change.wish()));
+            return new Said(PeerHead.WISH_FIELD_NUMBER, RegisterCodec.toProto(change.wish()));
         } else if (edge instanceof Edge.ChangeProgress change) {
-            return Said.generated(PeerHead.PROGRESS_FIELD_NUMBER, RegisterCodec.toProto(change.progress()));
+            return new Said(PeerHead.PROGRESS_FIELD_NUMBER, RegisterCodec.toProto(change.progress()));
         }
         return SnapshotFields.of(edge);
     }

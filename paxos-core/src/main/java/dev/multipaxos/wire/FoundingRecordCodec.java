@@ -70,10 +70,18 @@ public final class FoundingRecordCodec {
     private static byte[] encode(FoundingRecord.Origin origin) throws IOException {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         CodedOutputStream out = CodedOutputStream.newInstance(bytes);
-        Head.writeFixed64(out, Origin.FOUNDING_FIELD_NUMBER, origin.founding());
-        Head.writeFixed64(out, Origin.CLUSTER_FIELD_NUMBER, origin.cluster());
-        Head.writeInt64(out, Origin.SLOT_FIELD_NUMBER, origin.slot());
-        Head.writeInt64(out, Origin.NODE_FIELD_NUMBER, origin.node());
+        if (origin.founding() != 0) {
+            out.writeFixed64(Origin.FOUNDING_FIELD_NUMBER, origin.founding());
+        }
+        if (origin.cluster() != 0) {
+            out.writeFixed64(Origin.CLUSTER_FIELD_NUMBER, origin.cluster());
+        }
+        if (origin.slot() != 0) {
+            out.writeInt64(Origin.SLOT_FIELD_NUMBER, origin.slot());
+        }
+        if (origin.node() != 0) {
+            out.writeInt64(Origin.NODE_FIELD_NUMBER, origin.node());
+        }
         if (origin.rescued()) {
             out.writeBool(Origin.RESCUED_FIELD_NUMBER, true);
         }

@@ -1,7 +1,6 @@
 package dev.multipaxos.wire;
 
 import com.google.protobuf.CodedInputStream;
-import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.DiscardUnknownFieldsParser;
 import com.google.protobuf.ExtensionRegistryLite;
 import com.google.protobuf.Message;
@@ -10,13 +9,9 @@ import com.google.protobuf.Parser;
 import com.google.protobuf.WireFormat;
 import dev.multipaxos.bytes.Bytes;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.util.List;
 
-/**
- * The fields of heads, one by one, for those that are written and read by hand. What is written is what the generated classes
- * of the schema write: fields ascending, zeros left out.
- */
+/** The fields of heads, one by one, for those that are read by hand; {@link HeadWriter} writes them. */
 final class Head {
     /** The field numbers in which a head says of what kind it is; others are its envelope. */
     private static final int FIRST_KIND = 16;
@@ -28,21 +23,13 @@ final class Head {
     /**
      * Puts the length before a head.
      *
-     * @param content the head
+     * @param content the head, of a generated class
      * @return both
      */
-    static Bytes delimited(Content content) {
-        int size = content.size();
-        byte[] bytes = new byte[CodedOutputStream.computeUInt32SizeNoTag(size) + size];
-        CodedOutputStream out = CodedOutputStream.newInstance(bytes);
-        try {
-            out.writeUInt32NoTag(size);
-            content.writeTo(out);
-        } catch (IOException e) {
-            throw new UncheckedIOException(content + " is longer than it said", e);
-        }
-        out.checkNoSpaceLeft();
-        return Bytes.wrap(bytes);
+    static Bytes delimited(MessageLite content) {
+        HeadWriter out = new HeadWriter(content.getSerializedSize());
+        out.fields(content);
+        return out.finish();
     }
 
     /**
@@ -66,48 +53,6 @@ final class Head {
             at += part.length();
         }
         return Bytes.wrap(whole);
-    }
-
-    static int sizeOfInt64(int field, long value) {
-        return value == 0 ? 0 : CodedOutputStream.computeInt64Size(field, value);
-    }
-
-    static void writeInt64(CodedOutputStream out, int field, long value) throws IOException {
-        if (value != 0) {
-            out.writeInt64(field, value);
-        }
-    }
-
-    static int sizeOfFixed64(int field, long value) {
-        return value == 0 ? 0 : CodedOutputStream.computeFixed64Size(field, value);
-    }
-
-    static void writeFixed64(CodedOutputStream out, int field, long value) throws IOException {
-        if (value != 0) {
-            out.writeFixed64(field, value);
-        }
-    }
-
-    /**
-     * Computes the size of a field that holds a message, an empty one too.
-     *
-     * @param field its number
-     * @param content the size of the message
-     */
-    static int sizeOfMessage(int field, int content) {
-        return CodedOutputStream.computeTagSize(field) + CodedOutputStream.computeUInt32SizeNoTag(content) + content;
-    }
-
-    /**
-     * Writes all of a field that holds a message but the message.
-     *
-     * @param out where to
-     * @param field its number
-     * @param content the size of the message
-     */
-    static void startMessage(CodedOutputStream out, int field, int content) throws IOException {
-        out.writeTag(field, WireFormat.WIRETYPE_LENGTH_DELIMITED);
-        out.writeUInt32NoTag(content);
     }
 
     /**

@@ -57,6 +57,21 @@ public record Levels(int level, int version, int valueBytes, int frameBytes) {
         return members.hasZones() ? ZONES : MEMBERS;
     }
 
+    /** Written out, as each turn of the event loop compares: what a record brings is slow until it is compiled. */
+    @Override
+    public boolean equals(@Nullable Object other) {
+        return other instanceof Levels that
+                && level == that.level
+                && version == that.version
+                && valueBytes == that.valueBytes
+                && frameBytes == that.frameBytes;
+    }
+
+    @Override
+    public int hashCode() {
+        return 31 * (31 * (31 * level + version) + valueBytes) + frameBytes;
+    }
+
     /**
      * Computes what both can read.
      *

@@ -5,7 +5,6 @@ import com.google.protobuf.Parser;
 import dev.multipaxos.wire.ClientMessage.Operate;
 import dev.multipaxos.wire.ClientMessage.Operated;
 import dev.multipaxos.wire.ClientMessage.Task;
-import dev.multipaxos.wire.Content.Said;
 import dev.multipaxos.wire.proto.ClientProto;
 import dev.multipaxos.wire.proto.ClientProto.ClientHead;
 import java.io.IOException;
@@ -18,7 +17,7 @@ final class OperatorFields {
     private OperatorFields() {}
 
     static Said of(Operate asked) {
-        return Said.generated(
+        return new Said(
                 ClientHead.OPERATE_FIELD_NUMBER,
                 ClientProto.Operate.newBuilder()
                         .setId(asked.id())
@@ -33,7 +32,7 @@ final class OperatorFields {
     }
 
     static Said of(Operated answer) {
-        return Said.generated(
+        return new Said(
                 ClientHead.OPERATED_FIELD_NUMBER,
                 ClientProto.Operated.newBuilder()
                         .setId(answer.id())

@@ -1,7 +1,6 @@
 package dev.multipaxos.wire;
 
 import com.google.protobuf.CodedInputStream;
-import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.WireFormat;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.core.Message;
@@ -37,7 +36,9 @@ public final class PeerCodec {
      * @return the head with its length
      */
     public static Bytes head(Envelope envelope, Message message) {
-        return Head.delimited(new Enveloped(envelope, MessageWriter.of(message)));
+        HeadWriter out = begin(envelope);
+        MessageWriter.write(message, out);
+        return out.finish();
     }
 
     /**
@@ -67,7 +68,9 @@ public final class PeerCodec {
      * @return the head with its length
      */
     public static Bytes head(Envelope envelope, Edge edge) {
-        return Head.delimited(new Enveloped(envelope, EdgeFields.of(edge)));
+        HeadWriter out = begin(envelope);
+        EdgeFields.of(edge).writeTo(out);
+        return out.finish();
     }
 
     /**
@@ -183,31 +186,16 @@ public final class PeerCodec {
         return Head.concatenated(values.stream().map(Values::body).toList());
     }
 
-    /** A {@code PeerHead}. Written by hand, as it is in every frame. */
-    private record Enveloped(Envelope envelope, Content.Said said) implements Content {
-        @Override
-        public int size() {
-            return Head.sizeOfFixed64(PeerHead.CLUSTER_FIELD_NUMBER, envelope.cluster())
-                    + Head.sizeOfInt64(PeerHead.GROUP_FIELD_NUMBER, envelope.group())
-                    + Head.sizeOfInt64(PeerHead.FROM_FIELD_NUMBER, envelope.from())
-                    + Head.sizeOfInt64(PeerHead.TO_FIELD_NUMBER, envelope.to())
-                    + Head.sizeOfFixed64(PeerHead.STORAGE_ID_FIELD_NUMBER, envelope.storageId())
-                    + Head.sizeOfInt64(PeerHead.BOOT_COUNT_FIELD_NUMBER, envelope.bootCount())
-                    + Head.sizeOfInt64(PeerHead.POSITION_FIELD_NUMBER, envelope.position())
-                    + Head.sizeOfMessage(said.kind(), said.content().size());
-        }
-
-        @Override
-        public void writeTo(CodedOutputStream out) throws IOException {
-            Head.writeFixed64(out, PeerHead.CLUSTER_FIELD_NUMBER, envelope.cluster());
-            Head.writeInt64(out, PeerHead.GROUP_FIELD_NUMBER, envelope.group());
-            Head.writeInt64(out, PeerHead.FROM_FIELD_NUMBER, envelope.from());
-            Head.writeInt64(out, PeerHead.TO_FIELD_NUMBER, envelope.to());
-            Head.writeFixed64(out, PeerHead.STORAGE_ID_FIELD_NUMBER, envelope.storageId());
-            Head.writeInt64(out, PeerHead.BOOT_COUNT_FIELD_NUMBER, envelope.bootCount());
-            Head.writeInt64(out, PeerHead.POSITION_FIELD_NUMBER, envelope.position());
-            Head.startMessage(out, said.kind(), said.content().size());
-            said.content().writeTo(out);
-        }
+    /** Begins a {@code PeerHead}. Written by hand, as it is in every frame. */
+    private static HeadWriter begin(Envelope envelope) {
+        HeadWriter out = new HeadWriter();
+        out.fixed64(PeerHead.CLUSTER_FIELD_NUMBER, envelope.cluster());
+        out.int64(PeerHead.GROUP_FIELD_NUMBER, envelope.group());
+        out.int64(PeerHead.FROM_FIELD_NUMBER, envelope.from());
+        out.int64(PeerHead.TO_FIELD_NUMBER, envelope.to());
+        out.fixed64(PeerHead.STORAGE_ID_FIELD_NUMBER, envelope.storageId());
+        out.int64(PeerHead.BOOT_COUNT_FIELD_NUMBER, envelope.bootCount());
+        out.int64(PeerHead.POSITION_FIELD_NUMBER, envelope.position());
+        return out;
     }
 }

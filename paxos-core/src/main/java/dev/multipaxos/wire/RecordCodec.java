@@ -1,7 +1,6 @@
 package dev.multipaxos.wire;
 
 import com.google.protobuf.CodedInputStream;
-import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.Parser;
 import com.google.protobuf.WireFormat;
 import dev.multipaxos.bytes.Bytes;
@@ -104,7 +103,29 @@ public final class RecordCodec {
      * @return its head with its length
      */
     public static Bytes head(Record record) {
-        return Head.delimited(content(record));
+        if (record instanceof Record.Accepted accepted) {
+            return head(accepted.slot(), accepted.ballot(), accepted.value());
+        } else if (record instanceof Record.ChosenUpTo chosen) {
+            return head(chosen.slot(), Ballot.ZERO, null);
+        } else if (record instanceof Record.Chosen chosen) {
+            return head(chosen.slot(), Ballot.ZERO, chosen.value());
+        } else if (record instanceof Record.Promised promised) {
+            return head(0, promised.ballot(), null);
+        } else if (record instanceof Record.Installed installed) {
+            return head(installed.slot(), Ballot.ZERO, null);
+        }
+        throw new IllegalStateException("no encoding for " + record.getClass());
+    }
+
+    /** Written by hand, as every slot comes through here on every member. */
+    private static Bytes head(long slot, Ballot ballot, @Nullable Value value) {
+        HeadWriter out = new HeadWriter();
+        out.int64(SLOT, slot);
+        Values.writeBallot(out, BALLOT, ballot);
+        if (value != null) {
+            Values.writeValue(out, VALUE, value);
+        }
+        return out.finish();
     }
 
     /**
@@ -209,24 +230,24 @@ public final class RecordCodec {
      */
     public static Bytes encode(RuntimeRecord record) {
         if (record instanceof Pinned pinned) {
-            return Head.delimited(new Content.Generated(PinnedHead.newBuilder()
+            return Head.delimited(PinnedHead.newBuilder()
                     .setNode(pinned.node())
                     .setStorageId(pinned.storageId())
                     .setBootCount(pinned.bootCount())
                     .setPosition(pinned.position())
                     .setCluster(pinned.cluster())
-                    .build()));
+                    .build());
         } else if (record instanceof Confirmed confirmed) {
-            return Head.delimited(new Content.Generated(ConfirmedHead.newBuilder()
+            return Head.delimited(ConfirmedHead.newBuilder()
                     .setStorageId(confirmed.storageId())
-                    .build()));
+                    .build());
         } else if (record instanceof LeaseLimit limit) {
-            return Head.delimited(new Content.Generated(
-                    LeaseLimitHead.newBuilder().setNanos(limit.nanos()).build()));
+            return Head.delimited(
+                    LeaseLimitHead.newBuilder().setNanos(limit.nanos()).build());
         } else if (record instanceof Contacts known) {
             ContactsHead.Builder head = ContactsHead.newBuilder();
             known.contacts().forEach(contact -> head.addContacts(RegisterCodec.toProto(contact)));
-            return Head.delimited(new Content.Generated(head.build()));
+            return Head.delimited(head.build());
         }
         throw new IllegalStateException("no encoding for " + record.getClass());
     }
@@ -279,40 +300,5 @@ public final class RecordCodec {
 
     private static LeaseLimit leaseLimit(LeaseLimitHead head) throws WireException {
         return new LeaseLimit(Head.notNegative("the length of leases", head.getNanos()));
-    }
-
-    private static Content content(Record record) {
-        if (record instanceof Record.Accepted accepted) {
-            return new Fields(accepted.slot(), accepted.ballot(), accepted.value());
-        } else if (record instanceof Record.ChosenUpTo chosen) {
-            return new Fields(chosen.slot(), Ballot.ZERO, null);
-        } else if (record instanceof Record.Chosen chosen) {
-            return new Fields(chosen.slot(), Ballot.ZERO, chosen.value());
-        } else if (record instanceof Record.Promised promised) {
-            return new Fields(0, promised.ballot(), null);
-        } else if (record instanceof Record.Installed installed) {
-            return new Fields(installed.slot(), Ballot.ZERO, null);
-        }
-        throw new IllegalStateException("no encoding for " + record.getClass());
-    }
-
-    /** What is in the head of a record of any kind. Written by hand, as every slot comes through here on every member. */
-    private record Fields(
-            long slot, Ballot ballot, @Nullable Value value) implements Content {
-        @Override
-        public int size() {
-            return Head.sizeOfInt64(SLOT, slot)
-                    + Values.sizeOfBallot(BALLOT, ballot)
-                    + (value == null ? 0 : Values.sizeOfValue(VALUE, value));
-        }
-
-        @Override
-        public void writeTo(CodedOutputStream out) throws IOException {
-            Head.writeInt64(out, SLOT, slot);
-            Values.writeBallot(out, BALLOT, ballot);
-            if (value != null) {
-                Values.writeValue(out, VALUE, value);
-            }
-        }
     }
 }

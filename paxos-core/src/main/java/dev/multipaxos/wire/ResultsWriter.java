@@ -1,14 +1,9 @@
 package dev.multipaxos.wire;
 
-import com.google.protobuf.CodedOutputStream;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.wire.ClientMessage.Status;
-import dev.multipaxos.wire.Content.Said;
 import dev.multipaxos.wire.proto.ClientProto;
 import dev.multipaxos.wire.proto.ClientProto.ClientHead;
-import java.io.ByteArrayOutputStream;
-import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -19,13 +14,11 @@ import java.util.List;
  * <p>Not thread-safe.
  */
 public final class ResultsWriter {
-    private static final int RESULT_BYTES_MAX = 64;
 
     /** More than so many results are no reason to keep the room for so many. */
     private static final int KEPT_MAX = 1_024;
 
-    private Buffer encoded = new Buffer();
-    private CodedOutputStream out = CodedOutputStream.newInstance(encoded, RESULT_BYTES_MAX);
+    private HeadWriter out = new HeadWriter();
     private List<Bytes> payloads = new ArrayList<>();
 
     /** Begins an empty frame. */
@@ -40,11 +33,12 @@ public final class ResultsWriter {
      * @param payload the answer, not copied yet
      */
     public void add(long session, long sequence, Status status, Bytes payload) {
-        try {
-            write(session, sequence, status, payload.length());
-        } catch (IOException e) {
-            throw new UncheckedIOException(e); // an array does not fail
-        }
+        int result = out.begin(ClientProto.Results.RESULTS_FIELD_NUMBER);
+        out.fixed64(ClientProto.Result.SESSION_FIELD_NUMBER, session);
+        out.int64(ClientProto.Result.SEQUENCE_FIELD_NUMBER, sequence);
+        out.int64(ClientProto.Result.STATUS_FIELD_NUMBER, ClientCodec.toNumber(status));
+        out.int64(ClientProto.Result.BODY_BYTES_FIELD_NUMBER, payload.length());
+        out.end(result);
         payloads.add(payload);
     }
 
@@ -54,17 +48,16 @@ public final class ResultsWriter {
      * @param slot the last slot in which one of the commands was executed; 0: none was
      */
     public void slot(long slot) {
-        try {
-            Head.writeInt64(out, ClientProto.Results.SLOT_FIELD_NUMBER, slot);
-        } catch (IOException e) {
-            throw new UncheckedIOException(e); // an array does not fail
-        }
+        out.int64(ClientProto.Results.SLOT_FIELD_NUMBER, slot);
     }
 
     /** {@return the first part of the frame, as {@link ClientCodec#head} makes it} */
     public Bytes head() {
-        flush();
-        return ClientCodec.head(new Said(ClientHead.RESULTS_FIELD_NUMBER, encoded));
+        HeadWriter head = new HeadWriter(out.size());
+        int results = head.begin(ClientHead.RESULTS_FIELD_NUMBER);
+        head.fields(out);
+        head.end(results);
+        return head.finish();
     }
 
     /** {@return the second part: all payloads, copied one after the other unless there is but one} */
@@ -75,46 +68,11 @@ public final class ResultsWriter {
     /** Begins the next frame. */
     public void clear() {
         if (payloads.size() > KEPT_MAX) {
-            encoded = new Buffer();
-            out = CodedOutputStream.newInstance(encoded, RESULT_BYTES_MAX);
+            out = new HeadWriter();
             payloads = new ArrayList<>();
         } else {
-            flush();
-            encoded.reset();
+            out.clear();
             payloads.clear();
-        }
-    }
-
-    private void flush() {
-        try {
-            out.flush();
-        } catch (IOException e) {
-            throw new UncheckedIOException(e); // an array does not fail
-        }
-    }
-
-    private void write(long session, long sequence, Status status, int payloadBytes) throws IOException {
-        Head.startMessage(
-                out, ClientProto.Results.RESULTS_FIELD_NUMBER, content(session, sequence, status, payloadBytes));
-        Head.writeFixed64(out, ClientProto.Result.SESSION_FIELD_NUMBER, session);
-        Head.writeInt64(out, ClientProto.Result.SEQUENCE_FIELD_NUMBER, sequence);
-        out.writeEnum(ClientProto.Result.STATUS_FIELD_NUMBER, ClientCodec.toNumber(status));
-        Head.writeInt64(out, ClientProto.Result.BODY_BYTES_FIELD_NUMBER, payloadBytes);
-    }
-
-    private static int content(long session, long sequence, Status status, int payloadBytes) {
-        return Head.sizeOfFixed64(ClientProto.Result.SESSION_FIELD_NUMBER, session)
-                + Head.sizeOfInt64(ClientProto.Result.SEQUENCE_FIELD_NUMBER, sequence)
-                + CodedOutputStream.computeEnumSize(
-                        ClientProto.Result.STATUS_FIELD_NUMBER, ClientCodec.toNumber(status))
-                + Head.sizeOfInt64(ClientProto.Result.BODY_BYTES_FIELD_NUMBER, payloadBytes);
-    }
-
-    /** The results so far, encoded. */
-    private static final class Buffer extends ByteArrayOutputStream implements Content {
-        @Override
-        public void writeTo(CodedOutputStream head) throws IOException {
-            head.writeRawBytes(buf, 0, count);
         }
     }
 }

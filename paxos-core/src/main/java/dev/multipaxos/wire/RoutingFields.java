@@ -4,7 +4,6 @@ import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.Parser;
 import dev.multipaxos.core.Configuration;
 import dev.multipaxos.wire.ClientMessage.Presence;
-import dev.multipaxos.wire.Content.Said;
 import dev.multipaxos.wire.proto.ClientProto;
 import dev.multipaxos.wire.proto.ClientProto.ClientHead;
 import java.io.IOException;
@@ -18,7 +17,7 @@ final class RoutingFields {
     private RoutingFields() {}
 
     static Said routed(int group, int frameBytes) {
-        return Said.generated(
+        return new Said(
                 ClientHead.ROUTED_FIELD_NUMBER,
                 ClientProto.Routed.newBuilder()
                         .setGroup(group)
@@ -27,7 +26,7 @@ final class RoutingFields {
     }
 
     static Said of(ClientMessage.Locate question) {
-        return Said.generated(
+        return new Said(
                 ClientHead.LOCATE_FIELD_NUMBER,
                 ClientProto.Locate.newBuilder()
                         .setId(question.id())
@@ -41,7 +40,7 @@ final class RoutingFields {
             case RUNS -> ClientProto.Presence.PRESENCE_RUNS;
             case STOPPED -> ClientProto.Presence.PRESENCE_STOPPED;
         };
-        return Said.generated(
+        return new Said(
                 ClientHead.LOCATED_FIELD_NUMBER,
                 ClientProto.Located.newBuilder()
                         .setId(answer.id())

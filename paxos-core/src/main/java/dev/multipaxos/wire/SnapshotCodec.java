@@ -47,7 +47,7 @@ public final class SnapshotCodec {
      * @return its encoding behind its length
      */
     public static Bytes encode(SnapshotPart part) {
-        return Head.delimited(new Content.Generated(toProto(part)));
+        return Head.delimited(toProto(part));
     }
 
     private static MessageLite toProto(SnapshotPart part) {

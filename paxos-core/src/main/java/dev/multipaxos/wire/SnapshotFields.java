@@ -3,7 +3,6 @@ package dev.multipaxos.wire;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.Parser;
 import dev.multipaxos.bytes.Bytes;
-import dev.multipaxos.wire.Content.Said;
 import dev.multipaxos.wire.Edge.SnapshotId;
 import dev.multipaxos.wire.proto.PeerProto;
 import dev.multipaxos.wire.proto.PeerProto.PeerHead;
@@ -21,13 +20,13 @@ final class SnapshotFields {
 
     static Said of(Edge edge) {
         if (edge instanceof Edge.SnapshotOffer offer) {
-            return Said.generated(
+            return new Said(
                     PeerHead.SNAPSHOT_OFFER_FIELD_NUMBER,
                     PeerProto.SnapshotOffer.newBuilder()
                             .setId(toProto(offer.id()))
                             .build());
         } else if (edge instanceof Edge.SnapshotRequest request) {
-            return Said.generated(
+            return new Said(
                     PeerHead.SNAPSHOT_REQUEST_FIELD_NUMBER,
                     PeerProto.SnapshotRequest.newBuilder()
                             .setId(toProto(request.id()))
@@ -35,7 +34,7 @@ final class SnapshotFields {
                             .setMaxBytes(request.maxBytes())
                             .build());
         } else if (edge instanceof Edge.SnapshotChunk chunk) {
-            return Said.generated(
+            return new Said(
                     PeerHead.SNAPSHOT_CHUNK_FIELD_NUMBER,
                     PeerProto.SnapshotChunk.newBuilder()
                             .setId(toProto(chunk.id()))
@@ -43,13 +42,13 @@ final class SnapshotFields {
                             .setBodyBytes(chunk.bytes().length())
                             .build());
         } else if (edge instanceof Edge.SnapshotGone gone) {
-            return Said.generated(
+            return new Said(
                     PeerHead.SNAPSHOT_GONE_FIELD_NUMBER,
                     PeerProto.SnapshotGone.newBuilder()
                             .setId(toProto(gone.id()))
                             .build());
         } else if (edge instanceof Edge.SnapshotWanted wanted) {
-            return Said.generated(
+            return new Said(
                     PeerHead.SNAPSHOT_WANTED_FIELD_NUMBER,
                     PeerProto.SnapshotWanted.newBuilder()
                             .setFromSlot(wanted.fromSlot())

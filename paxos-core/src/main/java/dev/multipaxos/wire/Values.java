@@ -29,21 +29,13 @@ final class Values {
 
     // Ballots. The one below all others is left out, as a 0 is.
 
-    static int sizeOfBallot(int field, Ballot ballot) {
-        return ballot.round() == 0 ? 0 : Head.sizeOfMessage(field, ballotContent(ballot));
-    }
-
-    static void writeBallot(CodedOutputStream out, int field, Ballot ballot) throws IOException {
+    static void writeBallot(HeadWriter out, int field, Ballot ballot) {
         if (ballot.round() != 0) {
-            Head.startMessage(out, field, ballotContent(ballot));
-            Head.writeInt64(out, CommonProto.Ballot.ROUND_FIELD_NUMBER, ballot.round());
-            Head.writeInt64(out, CommonProto.Ballot.NODE_FIELD_NUMBER, ballot.node());
+            int begun = out.begin(field);
+            out.int64(CommonProto.Ballot.ROUND_FIELD_NUMBER, ballot.round());
+            out.int64(CommonProto.Ballot.NODE_FIELD_NUMBER, ballot.node());
+            out.end(begun);
         }
-    }
-
-    private static int ballotContent(Ballot ballot) {
-        return Head.sizeOfInt64(CommonProto.Ballot.ROUND_FIELD_NUMBER, ballot.round())
-                + Head.sizeOfInt64(CommonProto.Ballot.NODE_FIELD_NUMBER, ballot.node());
     }
 
     static Ballot readBallot(CodedInputStream in) throws IOException {
@@ -122,22 +114,12 @@ final class Values {
         return value instanceof Value.Batch batch ? batch.stampMillis() : 0;
     }
 
-    static int sizeOfValue(int field, Value value) {
-        return Head.sizeOfMessage(field, valueContent(value));
-    }
-
-    static void writeValue(CodedOutputStream out, int field, Value value) throws IOException {
-        Head.startMessage(out, field, valueContent(value));
-        out.writeEnum(ValueHead.KIND_FIELD_NUMBER, kind(value));
-        Head.writeInt64(out, ValueHead.BODY_BYTES_FIELD_NUMBER, body(value).length());
-        Head.writeInt64(out, ValueHead.STAMP_MILLIS_FIELD_NUMBER, stampMillis(value));
-    }
-
-    private static int valueContent(Value value) {
-        return CodedOutputStream.computeEnumSize(ValueHead.KIND_FIELD_NUMBER, kind(value))
-                + Head.sizeOfInt64(
-                        ValueHead.BODY_BYTES_FIELD_NUMBER, body(value).length())
-                + Head.sizeOfInt64(ValueHead.STAMP_MILLIS_FIELD_NUMBER, stampMillis(value));
+    static void writeValue(HeadWriter out, int field, Value value) {
+        int begun = out.begin(field);
+        out.int64(ValueHead.KIND_FIELD_NUMBER, kind(value));
+        out.int64(ValueHead.BODY_BYTES_FIELD_NUMBER, body(value).length());
+        out.int64(ValueHead.STAMP_MILLIS_FIELD_NUMBER, stampMillis(value));
+        out.end(begun);
     }
 
     /**
@@ -214,7 +196,8 @@ final class Values {
         int size = CodedOutputStream.computeInt32Size(MemberAddress.NODE_FIELD_NUMBER, node)
                 + CodedOutputStream.computeStringSize(MemberAddress.ADDRESS_FIELD_NUMBER, address)
                 + (zone.isEmpty() ? 0 : CodedOutputStream.computeStringSize(MemberAddress.ZONE_FIELD_NUMBER, zone));
-        Head.startMessage(out, field, size);
+        out.writeTag(field, WireFormat.WIRETYPE_LENGTH_DELIMITED);
+        out.writeUInt32NoTag(size);
         out.writeInt32(MemberAddress.NODE_FIELD_NUMBER, node);
         out.writeString(MemberAddress.ADDRESS_FIELD_NUMBER, address);
         if (!zone.isEmpty()) { // what could be said before stays what it was, byte by byte

@@ -166,6 +166,34 @@ class ReplicaTest {
         assertThat(cluster.node(3).executed).containsEntry(1L, value("a"));
     }
 
+    @Test
+    void a_choice_is_told_at_once_while_little_is_in_flight() {
+        Cluster cluster = chooseOneWhileInFlight("b");
+        assertThat(cluster.network)
+                .filteredOn(flight -> flight.message() instanceof Heartbeat beat && beat.chosenUpTo() == 1)
+                .hasSize(2);
+    }
+
+    @Test
+    void while_much_is_in_flight_a_choice_is_told_with_the_next_one() {
+        Cluster cluster = chooseOneWhileInFlight("b".repeat(8 << 10));
+        assertThat(cluster.network).noneMatch(flight -> flight.message() instanceof Heartbeat);
+        cluster.settle();
+        assertThat(cluster.nodes()).allMatch(node -> node.replica().chosenUpTo() == 2);
+    }
+
+    private static Cluster chooseOneWhileInFlight(String second) {
+        Cluster cluster = Cluster.of(1, 2, 3);
+        cluster.elect(1);
+        cluster.settle();
+        cluster.propose(1, "a");
+        cluster.propose(1, second);
+        cluster.deliverAll(flight -> flight.message() instanceof Accept accept && accept.slot() == 1);
+        cluster.deliverAll(flight -> flight.message() instanceof Accepted);
+        assertThat(cluster.replica(1).chosenUpTo()).isEqualTo(1);
+        return cluster;
+    }
+
     /** The mutant {@code watermark-any-ballot} of the TLA+ model. */
     @Test
     void a_watermark_speaks_only_of_entries_of_the_senders_ballot() {

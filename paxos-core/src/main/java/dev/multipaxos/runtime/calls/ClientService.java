@@ -193,6 +193,10 @@ public final class ClientService {
         client.waitingBytes += bytes;
         long id = submit.id();
         int count = commands.count();
+        if (client.caller.equals(Caller.ANYBODY) && execution.decodesAtOnce()) {
+            enter(client, id, count, bytes, Pieces.of(commands, batchBytes, judge), true, leader);
+            return;
+        }
         check.add(
                 commands,
                 batchBytes,
@@ -219,7 +223,7 @@ public final class ClientService {
             send(client, results);
         }
         for (long session : pieces.sessions()) {
-            apply.run(() -> outcomes.watch(session, client.id));
+            apply.runBeforeNext(() -> outcomes.watch(session, client.id));
         }
         Frame frame = new Frame(client, id, pieces.pieces().size());
         for (Pieces.Piece piece : pieces.pieces()) {
@@ -233,7 +237,7 @@ public final class ClientService {
                 client.id, new ClientMessage.NotLeader(frame, leader, members.get(), leader == 0 ? diskFull : ""));
     }
 
-    /** Says why a command must not enter the log; null if it may. Not on the loop: it asks the codec. */
+    /** Says why a command must not enter the log; null if it may. It asks the codec, which may take its time. */
     private @Nullable String problem(CommandReader command) {
         if (command.kind() == Command.Kind.RAISE) {
             return Forwarder.ONLY_A_LEADER;

@@ -105,13 +105,18 @@ public final class Forwarder {
             return;
         }
         long id = forward.id();
-        check.add(commands, frameBytes, this::problem, (pieces, leads, known) -> {
+        CommandCheck.Receiver receiver = (pieces, leads, known) -> {
             room.leave(leads ? count - pieces.count() : count, leads ? size - pieces.bytes() : size);
             enter(from, id, pieces, leads, known);
-        });
+        };
+        if (execution.decodesAtOnce()) {
+            receiver.onChecked(Pieces.of(commands, frameBytes, this::problem), true, leader);
+        } else {
+            check.add(commands, frameBytes, this::problem, receiver);
+        }
     }
 
-    /** Says why a command must not enter the log; null if it may. Not on the loop: it asks the codec. */
+    /** Says why a command must not enter the log; null if it may. It asks the codec, which may take its time. */
     private @Nullable String problem(CommandReader command) {
         return switch (command.kind()) {
             case APPLY -> execution.problem(node, command.payload());

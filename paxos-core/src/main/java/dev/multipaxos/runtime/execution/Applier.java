@@ -242,6 +242,16 @@ public final class Applier implements Job {
         tasks.say(new Other(work));
     }
 
+    /** Has something done before whatever is said next. The thread is not woken for it, unless by {@link #hurry}. */
+    public void runBeforeNext(Runnable work) {
+        tasks.mention(new Other(work));
+    }
+
+    /** What waits for the next thing to be said goes with the next hand-over in any case. Now and then. */
+    public void hurry() {
+        tasks.hurry();
+    }
+
     /**
      * Wants the state, to make a snapshot of it.
      *
@@ -265,6 +275,11 @@ public final class Applier implements Job {
     /** {@return a member's snapshot is of use here if it ends behind this slot; any thread} */
     public long covered() {
         return isWitness() ? keptUpTo : executedUpTo;
+    }
+
+    /** {@return whether the state machine does something with timers or ended sessions} */
+    public boolean usesEvents() {
+        return snapshots.execution().usesEvents();
     }
 
     /** {@return whether the state machine has a store of its own} */

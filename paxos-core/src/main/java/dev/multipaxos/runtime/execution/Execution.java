@@ -37,6 +37,7 @@ public final class Execution<C, R> implements SlotExecution {
 
     private final StateMachine<C, R> stateMachine;
     private final Codec<C> commandCodec;
+    private final boolean decodesAtOnce;
     private final Answers<R> answers;
     private final Sessions sessions;
     private final AgreedLevels levels;
@@ -70,6 +71,7 @@ public final class Execution<C, R> implements SlotExecution {
             ChosenMembers members) {
         this.stateMachine = stateMachine;
         this.commandCodec = commands;
+        this.decodesAtOnce = commands.getClass() == Codec.bytes().getClass();
         this.answers = new Answers<>(answers);
         this.sessions = sessions;
         this.levels = levels;
@@ -358,6 +360,14 @@ public final class Execution<C, R> implements SlotExecution {
             why = thrown + (replaced.isEmpty() ? "" : ". " + replaced);
         }
         return "the command's " + payload.length() + " bytes cannot be decoded at node " + node + ": " + why;
+    }
+
+    /**
+     * {@return whether {@link #problem} takes no time whatever the command, and so may be called on the event loop}
+     * That is known of {@link Codec#bytes} alone.
+     */
+    public boolean decodesAtOnce() {
+        return decodesAtOnce;
     }
 
     /**

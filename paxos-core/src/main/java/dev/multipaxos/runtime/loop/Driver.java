@@ -156,7 +156,7 @@ public final class Driver {
      * @param input what happened
      */
     public void handle(Input input) {
-        replica.handle(input, effects);
+        OutOfLine.run(() -> replica.handle(input, effects));
     }
 
     /**
@@ -175,7 +175,7 @@ public final class Driver {
      */
     public void endTurn() {
         do {
-            replica.endTurn(effects);
+            OutOfLine.run(() -> replica.endTurn(effects));
             if (!parked.isEmpty()
                     && Math.max(syncing, durable) < parked.getLast().ticket()) {
                 syncing = parked.getLast().ticket();
@@ -194,7 +194,7 @@ public final class Driver {
         }
         boolean handled = !toSelf.isEmpty();
         for (Message own = toSelf.poll(); own != null; own = toSelf.poll()) {
-            replica.handle(new Input.Received(self, own), effects);
+            handle(new Input.Received(self, own));
         }
         return handled;
     }

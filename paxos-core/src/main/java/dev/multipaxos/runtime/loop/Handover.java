@@ -13,6 +13,7 @@ import java.util.List;
 public final class Handover<T> {
 
     private final List<T> said = new ArrayList<>(); // the loop's
+    private boolean isUrgent; // the loop's
     private final List<T> queue = new ArrayList<>(); // guarded by this
     private boolean finished; // guarded by this
     private boolean rung; // guarded by this
@@ -20,11 +21,24 @@ public final class Handover<T> {
     /** Notes one thing. Loop only. */
     public void say(T thing) {
         said.add(thing);
+        isUrgent = true;
+    }
+
+    /** Notes one thing for which the other side is not woken: it goes with the next, or after {@link #hurry}. Loop only. */
+    public void mention(T thing) {
+        said.add(thing);
+    }
+
+    /** What was only mentioned goes with the next push, too. Loop only. */
+    public void hurry() {
+        isUrgent = true;
     }
 
     /** Hands over what was said. Loop only. */
     public void push() {
-        if (said.isEmpty()) {
+        boolean isDue = isUrgent && !said.isEmpty();
+        isUrgent = false;
+        if (!isDue) {
             return;
         }
         synchronized (this) {

@@ -4,6 +4,7 @@ import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.core.Message;
 import dev.multipaxos.runtime.journal.JournalWriter;
 import dev.multipaxos.runtime.loop.Driver;
+import dev.multipaxos.runtime.loop.OutOfLine;
 import dev.multipaxos.spi.Transport;
 import dev.multipaxos.wire.ClientCodec;
 import dev.multipaxos.wire.ClientMessage;
@@ -45,7 +46,7 @@ public final class Outbox implements Driver.Network {
             return;
         }
         said = true;
-        transport.send(to, PeerCodec.head(envelope(to), message), PeerCodec.body(message));
+        OutOfLine.run(() -> transport.send(to, PeerCodec.head(envelope(to), message), PeerCodec.body(message)));
     }
 
     /** Says something about commands or reads; false if it was dropped at once. */
@@ -74,7 +75,7 @@ public final class Outbox implements Driver.Network {
     public void flush() {
         if (said) {
             said = false;
-            transport.flush();
+            OutOfLine.run(transport::flush);
         }
     }
 

@@ -39,6 +39,23 @@ class HandoverTest {
     }
 
     @Test
+    void what_is_only_mentioned_goes_with_the_next_thing_or_when_it_is_hurried() {
+        handover.mention("a");
+        handover.push();
+        assertThat(handover.isEmpty()).isTrue();
+        handover.say("b");
+        handover.push();
+        handover.mention("c");
+        handover.push();
+        handover.poll(taken);
+        assertThat(taken).containsExactly("a", "b");
+        handover.hurry();
+        handover.push();
+        handover.poll(taken);
+        assertThat(taken).containsExactly("a", "b", "c");
+    }
+
+    @Test
     void a_ring_ends_one_wait_and_the_finish_ends_all() throws Exception {
         handover.ring();
         assertThat(handover.await(0)).isTrue();

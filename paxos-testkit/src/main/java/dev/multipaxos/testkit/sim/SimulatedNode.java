@@ -96,6 +96,11 @@ final class SimulatedNode {
         return swarm.forcesOnLoop() && id % 2 == 0;
     }
 
+    /** With {@link Codec#bytes} the loop checks what others propose; with any other a thread does. */
+    private Codec<Bytes> commands() {
+        return id % 3 == 0 ? Codec.bytes() : Codec.of(Bytes::toArray, Bytes::wrap);
+    }
+
     int life() {
         return life;
     }
@@ -297,7 +302,7 @@ final class SimulatedNode {
                             swarm.isWitness(id)
                                     ? new SimulatedWitness(restarted)
                                     : SimulatedStore.of(restarted, facts, disk),
-                            Codec.bytes(),
+                            commands(),
                             Codec.bytes(),
                             stranger == null || !swarm.isFounder(id)
                                     ? simulation.changes().joining(id, storage)

@@ -104,6 +104,12 @@ class RoomsTest {
             this.memory = memory;
         }
 
+        /** A simulation lasts for seconds: few longer bookings would end in it. */
+        @Override
+        public Book command(SplittableRandom random) {
+            return new Book(random.nextInt(3), 1);
+        }
+
         @Override
         public Specification<Booked, Timed<Book>, Answer> timedSpecification() {
             return Specification.of(

@@ -72,8 +72,8 @@ final class OuterMutants {
                         "MessageWriter",
                         "READ_ROUND_DROPPED",
                         "which round a heartbeat asks for is lost on the way",
-                        "beat.readRound(),",
-                        "Math.min(1, beat.readRound()),"));
+                        "beat.readRound()",
+                        "Math.min(1, beat.readRound())"));
     }
 
     /** The journal's promises. */

@@ -336,7 +336,8 @@ final class SteppedCluster {
         }
     }
 
-    private void settle() throws Exception {
+    /** All do what they can do now; no time passes. */
+    void settle() throws Exception {
         boolean working = true;
         while (working) {
             working = !arriving.isEmpty();

@@ -1,0 +1,27 @@
+package dev.multipaxos.runtime.loop;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+class OutOfLineTest {
+
+    @Test
+    void a_step_runs_once_and_on_the_callers_thread() {
+        List<Thread> ran = new ArrayList<>();
+        OutOfLine.run(() -> ran.add(Thread.currentThread()));
+        assertThat(ran).containsExactly(Thread.currentThread());
+    }
+
+    @Test
+    void what_it_throws_comes_through_as_it_is() {
+        Error error = new OutOfMemoryError("of the test");
+        assertThatThrownBy(() -> OutOfLine.run(() -> {
+                    throw error;
+                }))
+                .isSameAs(error);
+    }
+}
