@@ -3,7 +3,7 @@
 #   ./run.sh build [-pl core,limits,ideal,paxos]
 #   ./run.sh limits [seconds]
 #   ./run.sh [--what=load|sweep|cold|catchup|failover|recovery] [--rounds=3] [--steps=w512,w64,w1,r64] ... VARIANT...
-#   ./run.sh compare [remote|embedded|options|reads|sizes|distance|failures] [--rounds=3] ...
+#   ./run.sh compare [remote|embedded|ideal|options|reads|sizes|distance|failures] [--rounds=3] ...
 #   ./run.sh table RESULTS...
 #   ./run.sh plot RESULTS... DIRECTORY
 set -eu
@@ -16,16 +16,16 @@ case "${1:-}" in
     compare) shift # what docs/performance.md publishes; while a part runs the machine must do nothing else
         part=${1:-}
         case "$part" in
-            remote | embedded | options | reads | sizes | distance | failures) shift ;;
+            remote | embedded | ideal | options | reads | sizes | distance | failures) shift ;;
             '' | --*)
                 files=
-                for part in remote embedded options reads sizes distance failures; do
+                for part in remote embedded ideal options reads sizes distance failures; do
                     ./run.sh compare $part "$@"
                     files="$files target/compare-$part.txt"
                 done
                 ./run.sh table $files
                 exec ./run.sh plot $files target/compare-plots ;;
-            *) echo "compare has no part $part: remote, embedded, options, reads, sizes, distance or failures" >&2; exit 2 ;;
+            *) echo "compare has no part $part: remote, embedded, ideal, options, reads, sizes, distance or failures" >&2; exit 2 ;;
         esac
         results=target/compare-$part.txt
         rm -rf "$results" "target/compare-$part-histograms"
@@ -42,6 +42,10 @@ case "${1:-}" in
                     microraft:store=sqlite@allinone
                 run $steady --steps=w512 "$@" paxos@embedded
                 run $steady --steps=r64 "$@" paxos:lease=true@embedded ;;
+            ideal)
+                run $steady --warmup=15 --steps=w512 "$@" paxos:proved=true,warm=28 paxos:proved=true,warm=28,codec=own ideal
+                run $steady --warmup=15 --steps=w512,w1,r64 "$@" paxos:proved=true,warm=25@embedded \
+                    paxos:proved=true,warm=25,heap=64@embedded ideal@embedded jgroups:warm=25@embedded ;;
             options) run $steady "$@" paxos:proved=true paxos:proved=true,metrics=true paxos:proved=true,tls=true ;;
             reads)
                 run --warmup=8 --settle=1 --measure=4 --steps=r64 "$@" jraft paxos:lease=true paxos:read=linearizable \
@@ -57,7 +61,8 @@ case "${1:-}" in
                 run --what=failover --window=10 "$@" paxos paxos:lan=true zookeeper:connect=any etcd:connect=any ratis
                 run --what=recovery "$@" paxos
                 run --what=catchup --warmup=8 --measure=5 "$@" paxos@embedded jraft
-                run --what=cold --warmup=30 --measure=5 --window=10 "$@" paxos@embedded ideal@embedded jgroups@embedded
+                run --what=cold --warmup=30 --measure=5 --window=10 "$@" paxos@embedded paxos:inline=60@embedded \
+                    ideal@embedded jgroups@embedded
                 [ -z "${JAVA_25:-}" ] || WORKER_JAVA=$JAVA_25 \
                     run --what=cold --warmup=30 --measure=5 --window=10 "$@" paxos:aot=true@embedded ;;
         esac

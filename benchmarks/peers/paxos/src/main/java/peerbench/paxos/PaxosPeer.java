@@ -38,7 +38,8 @@ import peerbench.Replica;
  * thread each, {@code loop=true} forces the journal on the thread of the protocol, {@code lease=true} reads by lease,
  * {@code proved=true} keeps no more of the log than a member does that has once restored a snapshot, {@code tls=true}
  * encrypts all connections, {@code read=quorum}, {@code age} (at most a second old), {@code bookmark} or {@code local}
- * reads so, {@code replicas=5} starts so many, {@code metrics=true} measures for Prometheus.
+ * reads so, {@code replicas=5} starts so many, {@code metrics=true} measures for Prometheus, {@code codec=own}
+ * decodes commands with a codec of the application's, which the leader has to run on another thread.
  */
 public final class PaxosPeer implements Peer {
     private static final int CLIENT_CALLS = 1 << 14;
@@ -68,7 +69,7 @@ public final class PaxosPeer implements Peer {
     public Replica start(int id, Env env) {
         Counter counter = new Counter();
         Freshness freshness = freshness(env);
-        PaxosNode<Bytes, Long> node = PaxosNode.builder(counter, Codec.bytes(), Codec.int64())
+        PaxosNode<Bytes, Long> node = PaxosNode.builder(counter, commands(env), Codec.int64())
                 .member(id + 1, Membership.of(members(env)))
                 .bind(env.listenHost() + ":" + env.port(id, 0))
                 .storage(FileStorage.at(env.data(id)))
@@ -169,6 +170,23 @@ public final class PaxosPeer implements Peer {
             @Override
             public void close() {
                 client.close();
+            }
+        };
+    }
+
+    private static Codec<Bytes> commands(Env env) {
+        if (!env.option("codec", "bytes").equals("own")) {
+            return Codec.bytes();
+        }
+        return new Codec<>() {
+            @Override
+            public Bytes encode(Bytes command) {
+                return command;
+            }
+
+            @Override
+            public Bytes decode(Bytes bytes) {
+                return bytes;
             }
         };
     }
