@@ -1,6 +1,5 @@
 package com.example.boxoffice;
 
-import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.multipaxos.StateMachine;
@@ -11,8 +10,8 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Set;
-import java.util.TreeSet;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
@@ -21,7 +20,9 @@ import org.junit.jupiter.api.Test;
 class PageTest {
 
     private static final Path PAGE = Path.of("..", "..", "docs", "guide", "getting-started.md");
-    private static final int SEEDS = 3; // then the test ends
+    private static final int SEEDS = 50; // as for a @ClusterTest
+    private static final int FINDING_MIN = 35; // nine seeds in ten do
+    private static final int PRINTED = 3; // then the test ends
     private static final long EVENTS = 5_000; // as for a @ClusterTest
 
     /** Reads the number of the last ticket, and forgets it. */
@@ -38,7 +39,7 @@ class PageTest {
     void the_failure_on_the_page_is_what_the_test_prints() throws IOException {
         Matcher shown = Pattern.compile("(?m)^seed=.*$").matcher(Files.readString(PAGE));
         assertTrue(shown.find(), "the page shows a failure");
-        Set<String> printed = new TreeSet<>();
+        List<String> printed = new ArrayList<>();
         for (long seed = 1; seed <= SEEDS; seed++) {
             Simulation simulation = new Simulation(seed, SimulationConfig.DEFAULT, new BoxOfficeTest.Bookings() {
                 @Override
@@ -46,10 +47,15 @@ class PageTest {
                     return new Forgetful();
                 }
             });
-            printed.add(kind(assertThrows(Violation.class, () -> simulation.run(EVENTS), "seed " + seed)
-                    .getMessage()));
+            try {
+                simulation.run(EVENTS);
+            } catch (Violation found) {
+                printed.add(kind(found.getMessage()));
+            }
         }
-        assertTrue(printed.contains(kind(shown.group())), () -> "none is as on the page: " + printed);
+        assertTrue(printed.size() >= FINDING_MIN, () -> "only " + printed.size() + " seeds find the mistake");
+        List<String> first = printed.subList(0, PRINTED);
+        assertTrue(first.contains(kind(shown.group())), () -> "none is as on the page: " + first);
     }
 
     /** {@return what stays when seeds lead elsewhere} */
