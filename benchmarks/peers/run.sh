@@ -43,15 +43,16 @@ case "${1:-}" in
                 run $steady --steps=w512 "$@" paxos@embedded
                 run $steady --steps=r64 "$@" paxos:lease=true@embedded ;;
             ideal)
-                run $steady --warmup=15 --steps=w512 "$@" paxos:proved=true,warm=28 paxos:proved=true,warm=28,codec=own ideal
-                run $steady --warmup=15 --steps=w512,w1,r64 "$@" paxos:proved=true,warm=25@embedded \
-                    paxos:proved=true,warm=25,heap=64@embedded ideal@embedded jgroups:warm=25@embedded ;;
+                turns='--together --rounds=15 --warmup=30 --settle=0.3 --measure=1'
+                run $turns --steps=w512 "$@" paxos:proved=true paxos:proved=true,codec=own ideal
+                run $turns --steps=w512,w1,r64 "$@" paxos:proved=true@embedded paxos:proved=true,heap=64@embedded \
+                    ideal@embedded jgroups@embedded ;;
             options) run $steady "$@" paxos:proved=true paxos:proved=true,metrics=true paxos:proved=true,tls=true ;;
             reads)
                 run --warmup=8 --settle=1 --measure=4 --steps=r64 "$@" jraft paxos:lease=true paxos:read=linearizable \
                     paxos:read=quorum paxos:read=age paxos:read=bookmark paxos:read=local \
                     paxos:read=linearizable,replicas=5 paxos:read=quorum,replicas=5 paxos:read=bookmark,replicas=5 ;;
-            sizes) run --what=sweep --measure=2 "$@" paxos:proved=true@embedded ideal@embedded jgroups@embedded ;;
+            sizes) run --what=sweep --measure=2 "$@" paxos:proved=true,warm=22@embedded ideal@embedded jgroups@embedded ;;
             distance)
                 for rtt in 1 20; do
                     run $steady --steps=w512,w1,r64 "$@" \

@@ -16,6 +16,9 @@ abstract class Measurement {
     /** Brings up a cluster, measures it, records what it found, and leaves nothing behind. */
     abstract void measure(Variant variant, int round) throws Exception;
 
+    /** The last round is over. */
+    void finish() throws Exception {}
+
     /**
      * How long a cluster warms up: {@code warm=SECONDS} in a variant is for a system that takes long to reach its pace.
      */

@@ -2,23 +2,65 @@ package peerbench;
 
 import static peerbench.Results.put;
 
+import java.util.HashMap;
 import java.util.Map;
 
 /** {@code load}: throughput, latency and what they cost, step by step on one cluster. */
 final class Steps extends Measurement {
+    /** With {@code --together}: the clusters, which stay from round to round. */
+    private final Map<Variant, Cluster> running = new HashMap<>();
+
     Steps(Settings settings, Results results) {
         super(settings, results);
     }
 
     @Override
     void measure(Variant variant, int round) throws Exception {
-        try (Cluster cluster = settings.cluster(variant)) {
-            cluster.start(60);
-            double warm = warmUpSeconds(cluster);
-            for (String step : settings.text("steps", "w512,w64,w1,r64").split(",")) {
-                step(cluster, step, warm, round);
-                warm = settings.number("settle", 3);
+        if (!settings.text("together", "false").equals("true")) {
+            try (Cluster cluster = settings.cluster(variant)) {
+                cluster.start(60);
+                steps(cluster, warmUpSeconds(cluster), round);
             }
+            return;
+        }
+        Cluster cluster = running.get(variant);
+        if (cluster == null) {
+            cluster = settings.cluster(variant);
+            running.put(variant, cluster);
+            cluster.start(60);
+            warmUp(cluster);
+        }
+        if (variant.localLoad()) {
+            cluster.connect(60); // the leader may be another one by now
+        }
+        steps(cluster, settings.number("settle", 3), round);
+    }
+
+    /** Each step may be the first to reach some code, so each is warmed: the first for the whole time. */
+    private void warmUp(Cluster cluster) throws Exception {
+        double warm = warmUpSeconds(cluster);
+        for (String step : steps()) {
+            cluster.loader.ask("load " + step + " 0 " + warm + " -", warm + 60);
+            warm = Math.min(warm, 4);
+        }
+    }
+
+    @Override
+    void finish() throws Exception {
+        for (Cluster cluster : running.values()) {
+            cluster.close();
+        }
+    }
+
+    private String[] steps() {
+        return settings.text("steps", "w512,w64,w1,r64").split(",");
+    }
+
+    private void steps(Cluster cluster, double firstWarm, int round) throws Exception {
+        double warm = firstWarm;
+        for (String step : steps()) {
+            step(cluster, step, warm, round);
+            warm = settings.number("settle", 3);
         }
     }
 
