@@ -1,21 +1,19 @@
 package dev.multipaxos.wire;
 
 import com.google.protobuf.MessageLite;
+import com.google.protobuf.WireFormat;
 import dev.multipaxos.bytes.Bytes;
 import java.util.Arrays;
 
 /**
  * Writes a head behind its length, field by field, as the generated classes of the schema do: zeros are left out, and
- * the caller keeps the fields in ascending order. The length of a message is filled in when the message ends, so nothing
- * is measured beforehand. That leaves a fraction of the code for the JIT compiler, which has to compile it into every
- * place that sends or stores something.
+ * the caller keeps the fields in ascending order. The length of a message is filled in when the message ends, so
+ * nothing is measured beforehand. That leaves less code for the JIT compiler, which has to compile it into every place
+ * that sends or stores something.
  *
  * <p>Not thread-safe.
  */
 final class HeadWriter {
-    private static final int VARINT = 0;
-    private static final int FIXED64 = 1;
-    private static final int DELIMITED = 2;
 
     /** A tag and a number. */
     private static final int FIELD_BYTES_MAX = 15;
@@ -42,7 +40,7 @@ final class HeadWriter {
     /** Writes a field of an integer type, or an enum, unless it is 0. */
     void int64(int field, long value) {
         if (value != 0) {
-            tag(field, VARINT);
+            tag(field, WireFormat.WIRETYPE_VARINT);
             varint(value);
         }
     }
@@ -50,7 +48,7 @@ final class HeadWriter {
     /** Writes a field of eight bytes, unless it is 0. */
     void fixed64(int field, long value) {
         if (value != 0) {
-            tag(field, FIXED64);
+            tag(field, WireFormat.WIRETYPE_FIXED64);
             for (int shift = 0; shift < Long.SIZE; shift += Byte.SIZE) {
                 bytes[at++] = (byte) (value >>> shift);
             }
@@ -82,7 +80,7 @@ final class HeadWriter {
 
     /** Begins a field that holds a message, or packed numbers. {@return what {@link #end} needs} */
     int begin(int field) {
-        tag(field, DELIMITED);
+        tag(field, WireFormat.WIRETYPE_LENGTH_DELIMITED);
         return ++at;
     }
 

@@ -24,7 +24,7 @@ public final class Handover<T> {
         isUrgent = true;
     }
 
-    /** Notes one thing for which the other side is not woken: it goes with the next, or after {@link #hurry}. Loop only. */
+    /** Notes one thing that wakes nobody: it goes with the next, or after {@link #hurry}. Loop only. */
     public void mention(T thing) {
         said.add(thing);
     }
