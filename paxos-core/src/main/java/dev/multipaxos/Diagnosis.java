@@ -23,7 +23,7 @@ final class Diagnosis {
     private static final Duration EXECUTION_MAX = Duration.ofSeconds(5);
 
     /** More than is under way where nothing is wrong. */
-    private static final long LAG_MAX = 10_000;
+    static final long LAG_MAX = 10_000;
 
     /** Of what may wait, so many percent are nearly all. */
     private static final int BUSY_PERCENT = 90;
@@ -44,6 +44,7 @@ final class Diagnosis {
             diagnosis.lookAtTheDisk();
             diagnosis.lookAtTheState();
             diagnosis.lookAtTheLoad();
+            diagnosis.problems.addAll(status.security().problems());
         }
         diagnosis.problems.sort(
                 Comparator.comparing(problem -> !problem.reason().keepsFromWork()));

@@ -33,7 +33,19 @@ public final class NodeHealth {
         /** The disk has little room left. */
         DISK_LOW(false),
         /** Nearly as many calls wait as may, or they take nearly as much memory. */
-        BUSY(false);
+        BUSY(false),
+        /** A certificate expires within 30 days, and is in the last fifth of its validity period. */
+        CERTIFICATE_EXPIRING(false),
+        /** A certificate has expired or is not valid yet. Existing connections continue, but new ones fail. */
+        CERTIFICATE_INVALID(false),
+        /** The certificate files cannot be loaded. The node uses the ones that it loaded earlier. */
+        CERTIFICATE_UNREADABLE(false),
+        /** A key that the storage needs is no longer supplied. The node uses its copy in memory. */
+        KEY_MISSING(false),
+        /** The storage has a key, but some of its files are still in clear text. */
+        UNENCRYPTED_FILES(false),
+        /** Some files of the storage still need a key other than the current one. */
+        OLD_KEY_IN_USE(false);
 
         private final boolean keepsFromWork;
 
@@ -44,6 +56,11 @@ public final class NodeHealth {
         /** {@return whether a node does not serve its callers meanwhile; else it is a warning} */
         public boolean keepsFromWork() {
             return keepsFromWork;
+        }
+
+        /** {@return whether the node, if it were restarted now, would fail to start or to connect to the others} */
+        public boolean preventsRestart() {
+            return this == CERTIFICATE_INVALID || this == CERTIFICATE_UNREADABLE || this == KEY_MISSING;
         }
     }
 

@@ -5,6 +5,7 @@ import dev.multipaxos.spi.DiskSpace;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -153,6 +154,20 @@ public final class NodeStatus extends FlatNodeStatus {
         /** {@return whether the last change of the members is settled: who was removed is not needed any more} */
         boolean isSettled();
 
+        /** {@return the zone of each member, by id; empty if the cluster counts members and not zones} */
+        Map<Integer, String> zones();
+
+        /** {@return how many members, or zones, elect a leader; 0 if the node's library version does not report it} */
+        int phase1();
+
+        /** {@return how many members, or zones, choose a value; 0 if the node's library version does not report it} */
+        int phase2();
+
+        /** {@return whether this node is a {@linkplain PaxosNode#witness witness}} */
+        default boolean isWitness() {
+            return ownVersion() == Integer.MAX_VALUE; // a witness accepts every version of the application
+        }
+
         /**
          * {@return the version of the application that every member runs, as far as this node has executed the log} See {@link
          * NodeListener#versionChanged}.
@@ -219,10 +234,14 @@ public final class NodeStatus extends FlatNodeStatus {
                         from.awaitedFounders,
                         from.members,
                         from.settled,
+                        from.zones,
+                        from.phase1,
+                        from.phase2,
                         from.version,
                         from.ownVersion,
                         from.valueBytes,
-                        from.origin));
+                        from.origin),
+                from.security);
     }
 
     /**
@@ -373,6 +392,11 @@ public final class NodeStatus extends FlatNodeStatus {
         return whole.membership;
     }
 
+    /** {@return its certificates and storage keys} */
+    public SecurityStatus security() {
+        return whole.security;
+    }
+
     @Override
     public boolean equals(@Nullable Object other) {
         return other instanceof NodeStatus status && whole.equals(status.whole);
@@ -402,7 +426,8 @@ public final class NodeStatus extends FlatNodeStatus {
             Storage storage,
             Load load,
             Peers peers,
-            Members membership) {
+            Members membership,
+            SecurityStatus security) {
 
         @Override
         public String toString() {
@@ -410,7 +435,8 @@ public final class NodeStatus extends FlatNodeStatus {
                     + "); log: "
                     + log + "; snapshot: " + snapshot + "; storage: " + storage + "; load: " + load + "; peers: "
                     + peers
-                    + "; membership: " + membership;
+                    + "; membership: " + membership
+                    + (security.equals(SecurityStatus.NONE) ? "" : "; security: " + security);
         }
 
         private String activity() {
@@ -498,6 +524,9 @@ public final class NodeStatus extends FlatNodeStatus {
             List<Integer> awaitedFounders,
             List<Integer> members,
             boolean isSettled,
+            Map<Integer, String> zones,
+            int phase1,
+            int phase2,
             int version,
             int ownVersion,
             int valueBytes,

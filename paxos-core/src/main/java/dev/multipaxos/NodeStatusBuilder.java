@@ -4,8 +4,11 @@ import dev.multipaxos.core.Ballot;
 import dev.multipaxos.spi.DiskSpace;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /** Collects what a {@link NodeStatus} tells; {@link NodeStatus#builder} begins one. */
@@ -55,6 +58,10 @@ public final class NodeStatusBuilder {
     int ownVersion;
     int valueBytes;
     String origin = "";
+    Map<Integer, String> zones = Map.of();
+    int phase1;
+    int phase2;
+    SecurityStatus security = SecurityStatus.NONE;
 
     NodeStatusBuilder() {}
 
@@ -290,6 +297,25 @@ public final class NodeStatusBuilder {
     /** {@return this} Sets {@link NodeStatus.Members#origin}; empty unless called. */
     public NodeStatusBuilder origin(String origin) {
         this.origin = Objects.requireNonNull(origin, "origin");
+        return this;
+    }
+
+    /** {@return this} Sets {@link NodeStatus.Members#zones}; none unless called. */
+    public NodeStatusBuilder zones(Map<Integer, String> zones) {
+        this.zones = Collections.unmodifiableMap(new TreeMap<>(zones));
+        return this;
+    }
+
+    /** {@return this} Sets {@link NodeStatus.Members#phase1} and {@link NodeStatus.Members#phase2}; 0 unless called. */
+    public NodeStatusBuilder quorums(int phase1, int phase2) {
+        this.phase1 = phase1;
+        this.phase2 = phase2;
+        return this;
+    }
+
+    /** {@return this} Sets {@link NodeStatus#security}; no certificates and no keys unless called. */
+    public NodeStatusBuilder security(SecurityStatus security) {
+        this.security = Objects.requireNonNull(security, "security");
         return this;
     }
 

@@ -2,6 +2,7 @@ package dev.multipaxos.runtime;
 
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.spi.Caller;
+import dev.multipaxos.spi.CertificateStatus;
 import dev.multipaxos.spi.Transport;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
@@ -71,6 +72,11 @@ final class EarlyTransport implements Transport {
     @Override
     public void flush() {
         transport.flush();
+    }
+
+    @Override
+    public CertificateStatus certificateStatus() {
+        return transport.certificateStatus();
     }
 
     @Override

@@ -10,10 +10,13 @@ import dev.multipaxos.NodeMeter;
 import dev.multipaxos.NodeStatus;
 import dev.multipaxos.NodeStatus.Role;
 import dev.multipaxos.PaxosException;
+import dev.multipaxos.SecurityStatus;
 import dev.multipaxos.StateMachine;
 import dev.multipaxos.Watch;
 import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.core.Configuration;
 import dev.multipaxos.core.Register;
+import dev.multipaxos.core.Voter;
 import dev.multipaxos.runtime.calls.Call;
 import dev.multipaxos.runtime.calls.Callbacks;
 import dev.multipaxos.runtime.calls.ChangeCall;
@@ -39,6 +42,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.SplittableRandom;
@@ -52,6 +56,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -384,6 +389,14 @@ public final class NodeRuntime<C, R> {
                 .storageId(identity.storageId())
                 .bootCount(identity.bootCount())
                 .members(List.copyOf(members.members().nodes()), members.isSettled())
+                .zones(zones(members.members()))
+                .quorums(
+                        members.members().quorums().phase1(),
+                        members.members().quorums().phase2())
+                .security(new SecurityStatus(
+                        settings.transport().certificateStatus(),
+                        settings.storage().encryption(),
+                        Instant.ofEpochMilli(time.currentTimeMillis())))
                 .awaitedFounders(why == null ? assembly.loop().awaitedFounders() : List.of())
                 .version(assembly.execution().levels().now().version())
                 .ownVersion(settings.version())
@@ -394,6 +407,12 @@ public final class NodeRuntime<C, R> {
                                 : identity.founding().origin().text())
                 .failure(why == null ? null : why.cause())
                 .build();
+    }
+
+    private static Map<Integer, String> zones(Configuration members) {
+        return members.hasZones()
+                ? members.voters().stream().collect(Collectors.toMap(Voter::node, Voter::zone))
+                : Map.of();
     }
 
     /** All shares of {@link dev.multipaxos.Limits#memoryBytes} together. */

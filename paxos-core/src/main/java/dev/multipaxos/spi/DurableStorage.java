@@ -314,6 +314,16 @@ public interface DurableStorage extends AutoCloseable {
         return true;
     }
 
+    /**
+     * Reports which keys the files need, and whether a restart would get them. Any thread may call it, often. It
+     * returns from memory and does not block.
+     *
+     * @return the status; {@link EncryptionStatus#NONE} unless overridden
+     */
+    default EncryptionStatus encryption() {
+        return EncryptionStatus.NONE;
+    }
+
     /** {@return where snapshots are kept. After {@link #open}} */
     SnapshotStore snapshots();
 

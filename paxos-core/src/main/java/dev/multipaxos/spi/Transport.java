@@ -320,6 +320,16 @@ public interface Transport extends AutoCloseable {
         return null;
     }
 
+    /**
+     * Reports the certificates that new connections need, so that the node can warn before they expire. Any thread may
+     * call it, often, also before {@link #start} and after {@link #close}. It returns from memory and does not block.
+     *
+     * @return the certificates; {@link CertificateStatus#NONE} unless overridden
+     */
+    default CertificateStatus certificateStatus() {
+        return CertificateStatus.NONE;
+    }
+
     /** Closes every connection and joins every thread of the transport. */
     @Override
     void close();

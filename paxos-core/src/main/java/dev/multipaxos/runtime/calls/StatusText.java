@@ -1,11 +1,16 @@
 package dev.multipaxos.runtime.calls;
 
 import dev.multipaxos.NodeStatus;
+import dev.multipaxos.SecurityStatus;
 import dev.multipaxos.SnapshotTransfer;
 import dev.multipaxos.core.Ballot;
+import dev.multipaxos.spi.CertificateStatus;
+import dev.multipaxos.spi.CertificateStatus.Certificate;
 import dev.multipaxos.spi.DiskSpace;
+import dev.multipaxos.spi.EncryptionStatus;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.format.DateTimeParseException;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -65,6 +70,10 @@ public final class StatusText {
         put(fields, "members", list(status.membership().members()));
         put(fields, "settled", status.membership().isSettled());
         put(fields, "awaitedFounders", list(status.membership().awaitedFounders()));
+        put(fields, "phase1", status.membership().phase1());
+        put(fields, "phase2", status.membership().phase2());
+        status.membership().zones().forEach((member, zone) -> put(fields, "zone", member + " " + zone));
+        put(fields, status.security());
         for (SnapshotTransfer transfer : status.snapshot().transfers()) {
             put(
                     fields,
@@ -73,6 +82,20 @@ public final class StatusText {
                             transfer.from(), transfer.to(), transfer.slot(), transfer.bytes(), transfer.totalBytes())));
         }
         return String.join("\n", fields);
+    }
+
+    private static void put(List<String> fields, SecurityStatus security) {
+        put(fields, "checkedAtMillis", security.checkedAt().toEpochMilli());
+        for (Certificate each : security.tls().certificates()) {
+            put(fields, "certificate", each.notBefore() + " " + each.notAfter() + " " + each.name());
+        }
+        put(fields, "certificateProblem", security.tls().problem());
+        EncryptionStatus encryption = security.encryption();
+        put(fields, "currentKey", encryption.currentKey());
+        put(fields, "unencryptedFiles", encryption.unencryptedFiles());
+        put(fields, "oldKeyFiles", encryption.oldKeyFiles());
+        encryption.neededKeys().forEach(key -> put(fields, "neededKey", key));
+        put(fields, "keyProblem", encryption.problem());
     }
 
     private static long time(NodeStatus status) {
@@ -139,12 +162,57 @@ public final class StatusText {
                 .members(fields.nodes("members"), fields.flag("settled"))
                 .awaitedFounders(fields.nodes("awaitedFounders"))
                 .transfers(fields.transfers)
+                .quorums((int) fields.number("phase1"), (int) fields.number("phase2"))
+                .zones(zones(fields))
+                .security(security(fields))
                 .build();
+    }
+
+    private static Map<Integer, String> zones(Fields fields) {
+        Map<Integer, String> zones = new HashMap<>();
+        for (String line : fields.all("zone")) {
+            String[] words = words(line, 2);
+            zones.put(Integer.valueOf(words[0]), words[1]);
+        }
+        return zones;
+    }
+
+    private static SecurityStatus security(Fields fields) {
+        return new SecurityStatus(
+                new CertificateStatus(
+                        fields.all("certificate").stream()
+                                .map(StatusText::certificate)
+                                .toList(),
+                        fields.text("certificateProblem")),
+                new EncryptionStatus(
+                        fields.text("currentKey"),
+                        (int) fields.number("unencryptedFiles"),
+                        (int) fields.number("oldKeyFiles"),
+                        fields.all("neededKey"),
+                        fields.text("keyProblem")),
+                Instant.ofEpochMilli(fields.number("checkedAtMillis")));
+    }
+
+    private static Certificate certificate(String line) {
+        String[] words = words(line, 3);
+        try {
+            return new Certificate(words[2], Instant.parse(words[0]), Instant.parse(words[1]));
+        } catch (DateTimeParseException e) {
+            throw new IllegalArgumentException("this is no status: " + line, e);
+        }
+    }
+
+    private static String[] words(String line, int count) {
+        String[] words = line.split(" ", count);
+        if (words.length < count) {
+            throw new IllegalArgumentException("this is no status: " + line);
+        }
+        return words;
     }
 
     /** What a text says. */
     private static final class Fields {
-        private final Map<String, String> values = new HashMap<>();
+        private final Map<String, List<String>> values = new HashMap<>();
         private final List<SnapshotTransfer> transfers = new ArrayList<>();
 
         Fields(String text) {
@@ -157,7 +225,8 @@ public final class StatusText {
                     transfers.add(new SnapshotTransfer(
                             all.get(0).intValue(), all.get(1).intValue(), all.get(2), all.get(3), all.get(4)));
                 } else {
-                    values.put(line.substring(0, space), line.substring(space + 1));
+                    values.computeIfAbsent(line.substring(0, space), name -> new ArrayList<>())
+                            .add(line.substring(space + 1));
                 }
             }
         }
@@ -168,12 +237,17 @@ public final class StatusText {
                     : Stream.of(list.split(",", -1)).map(Long::valueOf).toList();
         }
 
+        /** {@return the values of a name that has one line for each} */
+        List<String> all(String name) {
+            return values.getOrDefault(name, List.of());
+        }
+
         String text(String name) {
-            return values.getOrDefault(name, "");
+            return values.containsKey(name) ? all(name).get(0) : "";
         }
 
         long number(String name) {
-            return Long.parseLong(values.getOrDefault(name, "0"));
+            return values.containsKey(name) ? Long.parseLong(text(name)) : 0;
         }
 
         boolean flag(String name) {

@@ -3,6 +3,7 @@ package dev.multipaxos.runtime.host;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.runtime.loop.Mailbox;
 import dev.multipaxos.spi.Caller;
+import dev.multipaxos.spi.CertificateStatus;
 import dev.multipaxos.spi.Transport;
 import dev.multipaxos.wire.Beat;
 import dev.multipaxos.wire.ClientCodec;
@@ -99,6 +100,11 @@ final class HostTransport implements Transport {
     @Override
     public void closeClient(long connection) {
         transport.closeClient(connection);
+    }
+
+    @Override
+    public CertificateStatus certificateStatus() {
+        return transport.certificateStatus();
     }
 
     @Override

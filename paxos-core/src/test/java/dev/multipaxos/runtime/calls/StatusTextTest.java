@@ -5,14 +5,19 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.multipaxos.NodeStatus;
 import dev.multipaxos.NodeStatusBuilder;
+import dev.multipaxos.SecurityStatus;
 import dev.multipaxos.SnapshotTransfer;
 import dev.multipaxos.core.Ballot;
+import dev.multipaxos.spi.CertificateStatus;
+import dev.multipaxos.spi.CertificateStatus.Certificate;
 import dev.multipaxos.spi.DiskSpace;
+import dev.multipaxos.spi.EncryptionStatus;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
@@ -20,11 +25,12 @@ import org.junit.jupiter.api.Test;
 class StatusTextTest {
 
     /** What is told in another way: by a value with a limit, or not at all, since who has stopped answers nobody. */
-    private static final Set<String> OTHERWISE = Set.of("failure", "members", "build");
+    private static final Set<String> OTHERWISE = Set.of("failure", "members", "quorums", "build");
 
     @Test
     void everything_that_a_status_says_arrives() throws Exception {
-        NodeStatusBuilder builder = NodeStatus.builder().members(List.of(1, 2, 9), true);
+        NodeStatusBuilder builder =
+                NodeStatus.builder().members(List.of(1, 2, 9), true).quorums(3, 1);
         int next = 2;
         for (Method setter : NodeStatusBuilder.class.getDeclaredMethods()) {
             if (setter.getReturnType() == NodeStatusBuilder.class && !OTHERWISE.contains(setter.getName())) {
@@ -51,6 +57,14 @@ class StatusTextTest {
                 case "Instant" -> Instant.ofEpochMilli(number);
                 case "DiskSpace" -> new DiskSpace(DiskSpace.Level.LOW, number, "the disk of /var/lib is nearly full");
                 case "String" -> "restored from somewhere";
+                case "Map" -> Map.of(1, "east", 2, "west", 9, "north");
+                case "SecurityStatus" ->
+                    new SecurityStatus(
+                            new CertificateStatus(
+                                    List.of(new Certificate("CN=node 1 in a.pem", Instant.EPOCH, Instant.MAX)),
+                                    "a.key is missing"),
+                            new EncryptionStatus("new key", 1, 2, List.of("a,b", "new key"), "key 'a,b' is missing"),
+                            Instant.ofEpochMilli(number));
                 case "List" ->
                     setter.getName().equals("transfers")
                             ? List.of(new SnapshotTransfer(1, 2, 3, 4, 5), new SnapshotTransfer(2, 3, 4, 5, 6))

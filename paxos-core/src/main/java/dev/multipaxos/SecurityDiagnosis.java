@@ -1,0 +1,93 @@
+package dev.multipaxos;
+
+import dev.multipaxos.NodeHealth.Problem;
+import dev.multipaxos.NodeHealth.Reason;
+import dev.multipaxos.spi.CertificateStatus;
+import dev.multipaxos.spi.CertificateStatus.Certificate;
+import dev.multipaxos.spi.EncryptionStatus;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Derives the warnings about certificates and keys from a {@link SecurityStatus}. */
+final class SecurityDiagnosis {
+
+    private static final Duration NOTICE_MAX = Duration.ofDays(30);
+
+    /**
+     * A short-lived certificate is reported in the last fifth of its validity period. Automatic renewal usually happens
+     * after a half or two thirds of it, so the warning means that the renewal has failed.
+     */
+    private static final int NOTICE_FRACTION = 5;
+
+    private static final String RENEW = "Replace the certificate files; they are reloaded without a restart";
+    private static final String FINISH = "Take a snapshot on this member to rewrite them (paxos snapshot)";
+
+    private SecurityDiagnosis() {}
+
+    static List<Problem> of(SecurityStatus status) {
+        List<Problem> problems = new ArrayList<>();
+        checkCertificates(status.tls(), status.checkedAt(), problems);
+        checkKeys(status.encryption(), problems);
+        return List.copyOf(problems);
+    }
+
+    private static void checkCertificates(CertificateStatus tls, Instant now, List<Problem> problems) {
+        for (Certificate certificate : tls.certificates()) {
+            String name = "the certificate " + certificate.name();
+            if (now.isAfter(certificate.notAfter())) {
+                problems.add(new Problem(
+                        Reason.CERTIFICATE_INVALID,
+                        name + " expired at " + certificate.notAfter() + ", so new connections fail",
+                        RENEW + ". Do not restart any member until then"));
+            } else if (now.isBefore(certificate.notBefore())) {
+                problems.add(new Problem(
+                        Reason.CERTIFICATE_INVALID,
+                        name + " is not valid before " + certificate.notBefore() + ", so new connections fail",
+                        "Check the clock of this machine, or replace the certificate files"));
+            } else if (Duration.between(now, certificate.notAfter()).compareTo(notice(certificate)) <= 0) {
+                problems.add(new Problem(
+                        Reason.CERTIFICATE_EXPIRING, name + " expires at " + certificate.notAfter(), RENEW));
+            }
+        }
+        if (!tls.problem().isEmpty()) {
+            problems.add(new Problem(
+                    Reason.CERTIFICATE_UNREADABLE,
+                    "a restart would fail, because the certificate files cannot be loaded: " + tls.problem(),
+                    "Correct the files before you restart this member"));
+        }
+    }
+
+    private static Duration notice(Certificate certificate) {
+        Duration fraction = Duration.between(certificate.notBefore(), certificate.notAfter())
+                .dividedBy(NOTICE_FRACTION);
+        return fraction.compareTo(NOTICE_MAX) < 0 ? fraction : NOTICE_MAX;
+    }
+
+    private static void checkKeys(EncryptionStatus encryption, List<Problem> problems) {
+        if (!encryption.problem().isEmpty()) {
+            problems.add(new Problem(
+                    Reason.KEY_MISSING,
+                    "a restart would fail: " + encryption.problem(),
+                    "Supply the keys again before you restart this member"));
+        }
+        if (encryption.unencryptedFiles() > 0) {
+            problems.add(new Problem(
+                    Reason.UNENCRYPTED_FILES, files(encryption.unencryptedFiles()) + " still in clear text", FINISH));
+        }
+        if (encryption.oldKeyFiles() > 0) {
+            List<String> old = encryption.neededKeys().stream()
+                    .filter(key -> !key.equals(encryption.currentKey()))
+                    .toList();
+            problems.add(new Problem(
+                    Reason.OLD_KEY_IN_USE,
+                    files(encryption.oldKeyFiles()) + " still encrypted with the old keys " + old,
+                    FINISH + ". Keep the old keys until this warning is gone"));
+        }
+    }
+
+    private static String files(int count) {
+        return count == 1 ? "1 file of the storage is" : count + " files of the storage are";
+    }
+}

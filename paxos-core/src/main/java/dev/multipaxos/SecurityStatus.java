@@ -1,0 +1,51 @@
+package dev.multipaxos;
+
+import dev.multipaxos.spi.CertificateStatus;
+import dev.multipaxos.spi.EncryptionStatus;
+import java.time.Instant;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The certificates and storage keys of a node or a host. Problems with them do not affect a running process, which
+ * keeps its connections and the keys that it has loaded. They affect the next restart.
+ *
+ * @param tls the certificates of the transport
+ * @param encryption the keys of the storage
+ * @param checkedAt the time on the member's clock with which the certificates are compared; 1970 if there are none
+ */
+public record SecurityStatus(CertificateStatus tls, EncryptionStatus encryption, Instant checkedAt) {
+
+    /** The status of a member without TLS and without encryption at rest. */
+    public static final SecurityStatus NONE =
+            new SecurityStatus(CertificateStatus.NONE, EncryptionStatus.NONE, Instant.EPOCH);
+
+    /** Drops the time if there are no certificates, so that equal states have equal statuses. */
+    public SecurityStatus {
+        Objects.requireNonNull(encryption, "encryption");
+        Objects.requireNonNull(checkedAt, "checkedAt");
+        checkedAt = tls.certificates().isEmpty() ? Instant.EPOCH : checkedAt;
+    }
+
+    /** {@return when the first of the certificates expires; null if there are none} */
+    public @Nullable Instant certificateExpiry() {
+        return tls.certificates().stream()
+                .map(CertificateStatus.Certificate::notAfter)
+                .min(Comparator.naturalOrder())
+                .orElse(null);
+    }
+
+    /** {@return the warnings about certificates and keys; {@link NodeStatus#health} includes them} */
+    public List<NodeHealth.Problem> problems() {
+        return SecurityDiagnosis.of(this);
+    }
+
+    /** {@return one line for people; the wording may change} */
+    @Override
+    public String toString() {
+        Instant expiry = certificateExpiry();
+        return (expiry == null ? "no certificates" : "certificates valid until " + expiry) + "; " + encryption;
+    }
+}

@@ -1,0 +1,77 @@
+package dev.multipaxos;
+
+import java.util.Collection;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+
+/**
+ * Whether one more member can be stopped and restarted while the cluster keeps serving.
+ *
+ * <p>Stopping a member is safe if the remaining available members can both elect a leader and choose values under the
+ * current quorum system, one of them has a state machine, no membership change is in progress, and nothing is known
+ * that would keep the member from coming back. A member is available if it responds, is {@linkplain NodeHealth#isReady
+ * ready}, and does not lag behind the others.
+ *
+ * <p>The result describes one moment and reserves nothing. Two operators who both see "safe" can stop two members.
+ *
+ * @param members the ids of the current members, ascending; empty if no member responded
+ * @param unavailable the members that do not count towards a quorum, each with the reason
+ * @param unsafe the members that must not be stopped, each with the reason
+ */
+public record StopSafety(List<Integer> members, Map<Integer, String> unavailable, Map<Integer, String> unsafe) {
+
+    /** Copies the collections, and sorts the maps by member. */
+    public StopSafety {
+        members = List.copyOf(members);
+        unavailable = Collections.unmodifiableMap(new TreeMap<>(unavailable));
+        unsafe = Collections.unmodifiableMap(new TreeMap<>(unsafe));
+    }
+
+    /**
+     * Evaluates statuses that were just collected. The membership and its quorum system come from the status that is
+     * furthest in the log.
+     *
+     * @param statuses the status of each member that responded; the other members count as unavailable
+     * @return the result
+     */
+    public static StopSafety of(Collection<NodeStatus> statuses) {
+        return StopSafetyRule.evaluate(statuses);
+    }
+
+    /** {@return whether any one member may be stopped, whichever it is} */
+    public boolean isSafe() {
+        return !members.isEmpty() && unsafe.isEmpty();
+    }
+
+    /**
+     * Tells whether one particular member may be stopped.
+     *
+     * @param member its id
+     * @return whether that is safe; false if the id is not a member's
+     */
+    public boolean isSafeToStop(int member) {
+        return members.contains(member) && !unsafe.containsKey(member);
+    }
+
+    /** {@return the result and its reasons in one line for people; the wording may change} */
+    @Override
+    public String toString() {
+        if (members.isEmpty()) {
+            return "not safe to stop a member: no member has reported the membership";
+        }
+        Map<String, List<Integer>> byReason =
+                unsafe.keySet().stream().collect(Collectors.groupingBy(unsafe::get, TreeMap::new, Collectors.toList()));
+        String verdict = isSafe()
+                ? "safe to stop any one of the members " + members
+                : byReason.entrySet().stream()
+                        .map(each -> "not safe to stop any of " + each.getValue() + ": " + each.getKey())
+                        .collect(Collectors.joining("; "));
+        return verdict
+                + unavailable.entrySet().stream()
+                        .map(each -> "; member " + each.getKey() + " is unavailable: " + each.getValue())
+                        .collect(Collectors.joining());
+    }
+}

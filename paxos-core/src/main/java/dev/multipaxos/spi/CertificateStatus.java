@@ -1,0 +1,40 @@
+package dev.multipaxos.spi;
+
+import java.time.Instant;
+import java.util.List;
+import java.util.Objects;
+
+/**
+ * The certificates that a transport needs for new connections, as {@link Transport#certificateStatus} reports them.
+ *
+ * @param certificates the transport's own certificate, its intermediates, and the trusted authority that issued them
+ * @param problem why the certificate files cannot be loaded now, naming the file; empty if they can. The transport
+ *     keeps using what it loaded earlier, but a restart would fail
+ */
+public record CertificateStatus(List<Certificate> certificates, String problem) {
+
+    /** The status of a transport that uses no certificates. */
+    public static final CertificateStatus NONE = new CertificateStatus(List.of(), "");
+
+    /**
+     * The validity period of one certificate.
+     *
+     * @param name identifies the certificate in messages, such as {@code CN=node-1 in /etc/orders/node-1.pem}
+     * @param notBefore when it becomes valid
+     * @param notAfter when it expires
+     */
+    public record Certificate(String name, Instant notBefore, Instant notAfter) {
+        /** Rejects null values. */
+        public Certificate {
+            Objects.requireNonNull(name, "name");
+            Objects.requireNonNull(notBefore, "notBefore");
+            Objects.requireNonNull(notAfter, "notAfter");
+        }
+    }
+
+    /** Copies the list. */
+    public CertificateStatus {
+        certificates = List.copyOf(certificates);
+        Objects.requireNonNull(problem, "problem");
+    }
+}
