@@ -507,7 +507,7 @@
           <doclint>none</doclint>
           <detectJavaApiLink>false</detectJavaApiLink>
           <quiet>true</quiet>
-          <excludePackageNames>dev.multipaxos.session:dev.multipaxos.wire:dev.multipaxos.wire.*:dev.multipaxos.runtime:dev.multipaxos.runtime.*:dev.multipaxos.ranges.*</excludePackageNames>
+          <excludePackageNames>dev.multipaxos.retry:dev.multipaxos.session:dev.multipaxos.wire:dev.multipaxos.wire.*:dev.multipaxos.runtime:dev.multipaxos.runtime.*:dev.multipaxos.ranges.*</excludePackageNames>
         </configuration>
         <executions>
           <execution>

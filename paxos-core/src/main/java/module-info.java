@@ -14,6 +14,10 @@ module dev.multipaxos {
     exports dev.multipaxos.core;
     exports dev.multipaxos.operator;
     exports dev.multipaxos.spi;
+    exports dev.multipaxos.retry to
+            dev.multipaxos.ranges,
+            dev.multipaxos.sql,
+            dev.multipaxos.transport.netty;
     exports dev.multipaxos.session to
             dev.multipaxos.transport.netty;
     exports dev.multipaxos.wire to

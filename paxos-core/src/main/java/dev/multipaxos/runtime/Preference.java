@@ -1,6 +1,7 @@
 package dev.multipaxos.runtime;
 
 import dev.multipaxos.core.Replica;
+import dev.multipaxos.retry.Backoff;
 import dev.multipaxos.runtime.loop.NodeSettings;
 import dev.multipaxos.wire.Contact;
 
@@ -10,11 +11,11 @@ import dev.multipaxos.wire.Contact;
  */
 final class Preference {
 
-    /** So many election time-outs everything has to be well first, */
+    /** The node must have been able to lead for this many election timeouts before it asks. */
     private static final int ELECTIONS = 8;
 
-    /** and after each question in vain twice as long, up to so many times. */
-    private static final int DOUBLINGS_MAX = 4;
+    /** The wait doubles after each unsuccessful request, up to this multiple of the first. */
+    private static final int FACTOR_MAX = 16;
 
     private final int self;
     private final int priority;
@@ -49,10 +50,10 @@ final class Preference {
             sinceNanos = nowNanos;
         } else if (!isWanted() || !canLead()) {
             sinceNanos = nowNanos;
-        } else if (nowNanos - sinceNanos >= patienceNanos << questions
+        } else if (nowNanos - sinceNanos >= Backoff.delay(patienceNanos, FACTOR_MAX * patienceNanos, questions)
                 && leadership.handOvers().askFor(present)) {
             sinceNanos = nowNanos;
-            questions = Math.min(questions + 1, DOUBLINGS_MAX);
+            questions++;
         }
     }
 

@@ -2,6 +2,7 @@ package dev.multipaxos.runtime.calls;
 
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.retry.Backoff;
 import dev.multipaxos.runtime.loop.Ending;
 import dev.multipaxos.runtime.session.SessionRules;
 import dev.multipaxos.session.ClientSession;
@@ -35,8 +36,8 @@ public final class PendingProposals {
         void send(Command command, @Nullable ProposeCall<?> call);
     }
 
-    /** The time between two submissions is doubled so often at most. */
-    private static final int BACK_OFF_MAX = 5;
+    /** The time between two submissions doubles up to this multiple of the first. */
+    private static final int RETRY_FACTOR_MAX = 32;
 
     private final LongSupplier nonces;
     private final long retryNanos;
@@ -143,7 +144,7 @@ public final class PendingProposals {
     private void openSession(Target target, long nowNanos) {
         if (!unnumbered.isEmpty()
                 && target.exists()
-                && (openings == 0 || session.isSilent(nowNanos, retryNanos << backOff(openings)))) {
+                && (openings == 0 || session.isSilent(nowNanos, timeoutNanos(openings)))) {
             openings++;
             target.send(session.ask(nonces, nowNanos), null);
         }
@@ -198,14 +199,14 @@ public final class PendingProposals {
      */
     public void retry(long nowNanos) {
         session.forEach(call -> {
-            if (call.isAway() && nowNanos - call.sentNanos() > retryNanos << backOff(call.submissions())) {
+            if (call.isAway() && nowNanos - call.sentNanos() > timeoutNanos(call.submissions())) {
                 sendAgain(call);
             }
         });
     }
 
-    private static int backOff(int submissions) {
-        return Math.max(0, Math.min(submissions - 1, BACK_OFF_MAX));
+    private long timeoutNanos(int submissions) {
+        return Backoff.delay(retryNanos, RETRY_FACTOR_MAX * retryNanos, submissions - 1);
     }
 
     /** A forward was refused before it entered a slot: if it was the only one, the call has never left. */

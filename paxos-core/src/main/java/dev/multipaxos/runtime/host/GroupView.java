@@ -2,6 +2,7 @@ package dev.multipaxos.runtime.host;
 
 import dev.multipaxos.GroupStatus;
 import dev.multipaxos.core.Replica;
+import dev.multipaxos.retry.Backoff;
 import dev.multipaxos.wire.GroupEntry;
 import dev.multipaxos.wire.GroupEntry.Placement;
 import java.time.Duration;
@@ -80,7 +81,9 @@ final class GroupView {
      */
     boolean takeHandOver(long nowNanos, long afterNanos) {
         long led = nowNanos - sinceNanos;
-        if (handOvers > 0 ? nowNanos - triedNanos < afterNanos << Math.min(handOvers, 6) : led < afterNanos) {
+        if (handOvers > 0
+                ? nowNanos - triedNanos < Backoff.delay(afterNanos, 64 * afterNanos, handOvers)
+                : led < afterNanos) {
             return false;
         }
         handOvers++;

@@ -1,5 +1,6 @@
 package dev.multipaxos.runtime.snapshot;
 
+import dev.multipaxos.retry.Backoff;
 import dev.multipaxos.runtime.execution.Applier;
 
 /**
@@ -12,7 +13,7 @@ final class Repair {
     /** A repair that failed is tried again after so many sweeps, a second; the pause doubles with each that fails. */
     private static final int PAUSE_SWEEPS = 50;
 
-    private static final int PAUSE_DOUBLINGS_MAX = 6; // which makes it about a minute
+    private static final int PAUSE_SWEEPS_MAX = 64 * PAUSE_SWEEPS; // which makes it about a minute
 
     private final Applier apply;
     private final JournalTrim trim;
@@ -101,7 +102,7 @@ final class Repair {
         repairedSlot = -1;
         if (running) {
             due = true;
-            pause = PAUSE_SWEEPS << Math.min(failures, PAUSE_DOUBLINGS_MAX);
+            pause = (int) Backoff.delay(PAUSE_SWEEPS, PAUSE_SWEEPS_MAX, failures);
             failures++;
         }
         running = false;

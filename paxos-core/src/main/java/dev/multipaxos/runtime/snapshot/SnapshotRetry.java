@@ -1,5 +1,6 @@
 package dev.multipaxos.runtime.snapshot;
 
+import dev.multipaxos.retry.Backoff;
 import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.spi.SnapshotStore;
 import dev.multipaxos.spi.StorageException;
@@ -18,7 +19,7 @@ final class SnapshotRetry {
     /** The pause before the first attempt; it doubles with each that fails. */
     static final long PAUSE_NANOS_MIN = 1_000_000_000L;
 
-    private static final int PAUSE_DOUBLINGS_MAX = 6; // about a minute
+    private static final long PAUSE_NANOS_MAX = 64 * PAUSE_NANOS_MIN;
 
     private final int self;
     private final int group;
@@ -83,7 +84,7 @@ final class SnapshotRetry {
     }
 
     private long pauseNanos() {
-        return PAUSE_NANOS_MIN << Math.min(failures, PAUSE_DOUBLINGS_MAX);
+        return Backoff.delay(PAUSE_NANOS_MIN, PAUSE_NANOS_MAX, failures);
     }
 
     /** {@return when {@link #step} has something to do; {@link Long#MAX_VALUE} if never} */

@@ -3,6 +3,7 @@ package dev.multipaxos.ranges.client;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import dev.multipaxos.PaxosException;
+import dev.multipaxos.retry.Backoff;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -13,7 +14,7 @@ public final class Patience {
 
     private static final long PAUSE_NANOS_MIN = 500_000;
     private static final long PAUSE_NANOS_MAX = 1_000_000_000;
-    private static final int DOUBLINGS_MAX = 8;
+    private static final int FACTOR_MAX = 256;
 
     private final Groups groups;
     private final Duration deadline;
@@ -41,15 +42,18 @@ public final class Patience {
 
     /** Pauses for a random time that grows, so that those who are in each other's way part. */
     CompletableFuture<Void> pause() {
-        return groups.sleep(Math.floorMod(groups.random(), PAUSE_NANOS_MIN << Math.min(pauses++, DOUBLINGS_MAX)));
+        return groups.sleep(Math.floorMod(groups.random(), nextBoundNanos(PAUSE_NANOS_MIN)));
     }
 
     /** Pauses behind a lost attempt. Rivals get through one by one when the pauses are some attempts long for each. */
     CompletableFuture<Void> pauseBehind(long attemptNanos) {
-        long mostNanos =
-                Math.min(Math.max(attemptNanos, PAUSE_NANOS_MIN), PAUSE_NANOS_MAX) << Math.min(pauses++, DOUBLINGS_MAX);
+        long mostNanos = nextBoundNanos(Math.min(Math.max(attemptNanos, PAUSE_NANOS_MIN), PAUSE_NANOS_MAX));
         long allowedNanos = Math.min(TimeUnit.NANOSECONDS.convert(deadline) / 8 + 1, PAUSE_NANOS_MAX);
         return groups.sleep(Math.floorMod(groups.random(), Math.min(mostNanos, allowedNanos)));
+    }
+
+    private long nextBoundNanos(long firstNanos) {
+        return Backoff.delay(firstNanos, FACTOR_MAX * firstNanos, pauses++);
     }
 
     /** Pauses, or fails with {@link PaxosException.Unavailable} when it is over. */

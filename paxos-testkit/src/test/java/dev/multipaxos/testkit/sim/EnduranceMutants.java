@@ -18,8 +18,8 @@ final class EnduranceMutants {
                                 "Servers",
                                 "PAUSE_GROWS_FOR_EVER",
                                 "a client's pause between two attempts doubles without end",
-                                "Math.min(troubles++, leader == null ? DOUBLINGS_MAX : 1)",
-                                "troubles++")
+                                "leader == null ? PAUSE_NANOS_MAX : PAUSE_NANOS_MIN",
+                                "Long.MAX_VALUE")
                         .foundBy(
                                 "transport.netty.ServersTest.after_a_day_without_an_answer_all_are_still_tried_about_once_a_second"),
                 netty(
@@ -42,8 +42,8 @@ final class EnduranceMutants {
                                 "snapshot/SnapshotRetry",
                                 "RETRY_GROWS_FOR_EVER",
                                 "the pause before a snapshot is read again doubles without end",
-                                "Math.min(failures, PAUSE_DOUBLINGS_MAX)",
-                                "failures")
+                                "PAUSE_NANOS_MAX, failures",
+                                "Long.MAX_VALUE, failures")
                         .foundBy(
                                 "runtime.snapshot.SnapshotRetryTest.it_is_tried_with_growing_pauses_until_it_can_be_read_and_then_installed"),
                 storage(

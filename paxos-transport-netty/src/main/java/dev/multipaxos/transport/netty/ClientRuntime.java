@@ -1,6 +1,7 @@
 package dev.multipaxos.transport.netty;
 
 import dev.multipaxos.PaxosException;
+import dev.multipaxos.retry.Backoff;
 import dev.multipaxos.wire.ClientMessage;
 import io.netty.channel.EventLoop;
 import java.util.HashMap;
@@ -23,6 +24,7 @@ final class ClientRuntime<R> implements ServerLink.User, ClientThread.Work {
 
     private static final Logger LOG = LoggerFactory.getLogger(ClientRuntime.class);
     private static final long SWEEP_MILLIS = 20;
+    private static final int RETRY_FACTOR_MAX = 16;
     /**
      * After so many refusals of one member that knows no other leader, about a second, the next member is asked. Not sooner: a
      * member that is connected says who leads as soon as it knows.
@@ -41,7 +43,7 @@ final class ClientRuntime<R> implements ServerLink.User, ClientThread.Work {
     private final SeenChanges changes = new SeenChanges();
 
     /** When something was last answered, or nothing was open. */
-    private long progressNanos = System.nanoTime();
+    private long progressNanos;
 
     /** In the middle of a message: a connection that is closed over it ends its burst at once. */
     private boolean reading;
@@ -62,6 +64,7 @@ final class ClientRuntime<R> implements ServerLink.User, ClientThread.Work {
         this.nearReads =
                 new NearReads<>(settings, loops, loop, resolver, outboundBytesMax, link, changes, callbacks::run);
         this.ofMembers = new MembersCalls(link, writeQueue);
+        this.progressNanos = link.nanoTime();
     }
 
     /** Dials the first server, and keeps a connection from now on. */
@@ -78,7 +81,7 @@ final class ClientRuntime<R> implements ServerLink.User, ClientThread.Work {
         if (!closed && link.isConnected() && changes.isBehind()) {
             leaveBehind(); // it does not know the session, perhaps
         } else if (!closed && link.isConnected()) {
-            commands.keepAlive(System.nanoTime(), idleNanos);
+            commands.keepAlive(link.nanoTime(), idleNanos);
             writeQueue.flush();
         }
     }
@@ -90,7 +93,7 @@ final class ClientRuntime<R> implements ServerLink.User, ClientThread.Work {
             return;
         }
         if (!hasOpenCalls()) {
-            progressNanos = System.nanoTime();
+            progressNanos = link.nanoTime();
         }
         if (call.isCommand()) {
             commands.add(call);
@@ -128,7 +131,7 @@ final class ClientRuntime<R> implements ServerLink.User, ClientThread.Work {
     /** Sends whatever can be sent now, commands first. */
     @Override
     public void flush() {
-        long now = System.nanoTime();
+        long now = link.nanoTime();
         nearReads.flush(now);
         if (!closed && changes.isBehind() && wantsLatest()) {
             leaveBehind();
@@ -152,7 +155,7 @@ final class ClientRuntime<R> implements ServerLink.User, ClientThread.Work {
 
     @Override
     public void onConnected() {
-        progressNanos = System.nanoTime();
+        progressNanos = link.nanoTime();
         changes.connected(link.knowsChanges());
         ofMembers.onConnected(); // the first question: its answer comes before all others
         flush();
@@ -190,10 +193,10 @@ final class ClientRuntime<R> implements ServerLink.User, ClientThread.Work {
 
     private void read(ClientMessage message) {
         if (message instanceof ClientMessage.Results results) {
-            progressNanos = System.nanoTime();
+            progressNanos = link.nanoTime();
             commands.onResults(results);
         } else if (message instanceof ClientMessage.QueryResult result) {
-            progressNanos = System.nanoTime();
+            progressNanos = link.nanoTime();
             queries.onResult(result);
         } else if (message instanceof ClientMessage.NotLeader news) {
             onNotLeader(news);
@@ -269,7 +272,7 @@ final class ClientRuntime<R> implements ServerLink.User, ClientThread.Work {
 
     /** One timer for all calls: ends those whose deadline has passed, and looks elsewhere when nothing is heard. */
     private void sweep() {
-        long now = System.nanoTime();
+        long now = link.nanoTime();
         expire();
         if (closed || (!hasOpenCalls() && ofMembers.isEmpty() && nearReads.isEmpty())) {
             sweeping = false;
@@ -281,7 +284,11 @@ final class ClientRuntime<R> implements ServerLink.User, ClientThread.Work {
         nearReads.onTime(now, retryNanos);
         long silentNanos = Math.max(hasOpenCalls() ? now - progressNanos : 0, ofMembers.silentNanos(now));
         if (link.isConnected()
-                && silentNanos > retryNanos << Math.min(link.servers().troubles(), 4)) {
+                && silentNanos
+                        > Backoff.delay(
+                                retryNanos,
+                                RETRY_FACTOR_MAX * retryNanos,
+                                link.servers().troubles())) {
             link.failed("it has not answered for " + TimeUnit.NANOSECONDS.toMillis(silentNanos) + " ms");
         } else if (link.isConnected() && !link.knowsChanges() && !hasOpenCalls()) {
             link.leave("it does not know changes of the members"); // what else is open finds the leader
@@ -294,7 +301,7 @@ final class ClientRuntime<R> implements ServerLink.User, ClientThread.Work {
     /** Ends the calls whose deadline has passed. */
     @Override
     public void expire() {
-        long now = System.nanoTime();
+        long now = link.nanoTime();
         commands.removeIf(call -> expire(call, now, link.trouble()));
         queries.removeIf(call -> expire(call, now, link.trouble()));
         nearReads.removeIf(call -> expire(call, now, nearReads.trouble()));

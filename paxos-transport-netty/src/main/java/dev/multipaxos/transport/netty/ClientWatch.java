@@ -3,6 +3,7 @@ package dev.multipaxos.transport.netty;
 import dev.multipaxos.Bookmark;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.Watch;
+import dev.multipaxos.retry.Backoff;
 import dev.multipaxos.wire.Digest;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -20,7 +21,7 @@ import org.slf4j.LoggerFactory;
 final class ClientWatch<R> implements Watch {
     private static final Logger LOG = LoggerFactory.getLogger(ClientWatch.class);
     private static final long PAUSE_MILLIS = 500;
-    private static final int DOUBLINGS_MAX = 6;
+    private static final long PAUSE_MILLIS_MAX = 32_000;
 
     /** Who makes calls, and sends them. */
     interface Asker<R> {
@@ -99,7 +100,7 @@ final class ClientWatch<R> implements Watch {
     @SuppressWarnings("FutureReturnValueIgnored") // the loop's tasks are its own
     private void askLater() {
         if (!callbacks.loop().isShuttingDown()) { // the client is closed then
-            long pause = PAUSE_MILLIS << Math.min(failures, DOUBLINGS_MAX);
+            long pause = Backoff.delay(PAUSE_MILLIS, PAUSE_MILLIS_MAX, failures);
             callbacks.loop().schedule(this::ask, pause, TimeUnit.MILLISECONDS);
         }
     }

@@ -3,6 +3,7 @@ package dev.multipaxos.transport.netty;
 import dev.multipaxos.Limits;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.retry.Backoff;
 import dev.multipaxos.session.ClientSession;
 import dev.multipaxos.wire.ClientMessage;
 import dev.multipaxos.wire.Command;
@@ -27,6 +28,7 @@ import org.slf4j.LoggerFactory;
 final class CommandCalls<R> {
 
     private static final Logger LOG = LoggerFactory.getLogger(CommandCalls.class);
+    private static final int RETRY_FACTOR_MAX = 16;
 
     private final Route link;
     private final SubmitFrames frames;
@@ -344,7 +346,8 @@ final class CommandCalls<R> {
             openingAway = false;
         }
         session.forEach(call -> {
-            if (call.isAway() && now - call.sentNanos() > retryNanos << Math.min(call.submissions(), 4)) {
+            long timeout = Backoff.delay(retryNanos, RETRY_FACTOR_MAX * retryNanos, call.submissions());
+            if (call.isAway() && now - call.sentNanos() > timeout) {
                 call.lost();
                 resend = true;
             }

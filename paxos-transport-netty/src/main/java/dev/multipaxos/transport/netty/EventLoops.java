@@ -4,10 +4,12 @@ import dev.multipaxos.spi.Transport;
 import io.netty.bootstrap.Bootstrap;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.Channel;
+import io.netty.channel.ChannelFactory;
 import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoop;
 import io.netty.channel.EventLoopGroup;
+import io.netty.channel.ReflectiveChannelFactory;
 import io.netty.channel.ServerChannel;
 import io.netty.channel.epoll.Epoll;
 import io.netty.channel.epoll.EpollEventLoopGroup;
@@ -26,6 +28,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -45,6 +48,8 @@ final class EventLoops implements AutoCloseable {
 
     private final boolean epoll;
     private final EventLoopGroup group;
+    private final ChannelFactory<? extends Channel> sockets;
+    private final LongSupplier clock;
     private final List<Thread> started = new CopyOnWriteArrayList<>();
 
     /**
@@ -75,6 +80,22 @@ final class EventLoops implements AutoCloseable {
         } else {
             group = new NioEventLoopGroup(threads, factory);
         }
+        Class<? extends Channel> type = epoll ? EpollSocketChannel.class : NioSocketChannel.class;
+        sockets = new ReflectiveChannelFactory<>(type);
+        clock = System::nanoTime;
+    }
+
+    /** Uses the given loops, outgoing sockets and clock, so that a test can control time and the network. */
+    EventLoops(EventLoopGroup group, ChannelFactory<? extends Channel> sockets, LongSupplier clock) {
+        this.epoll = false;
+        this.group = group;
+        this.sockets = sockets;
+        this.clock = clock;
+    }
+
+    /** {@return the time by which these loops schedule tasks, in nanoseconds from an arbitrary origin} */
+    long nanoTime() {
+        return clock.getAsLong();
     }
 
     /** {@return empty if there is native epoll} */
@@ -137,10 +158,9 @@ final class EventLoops implements AutoCloseable {
 
     /** {@return what dials from one event loop} */
     Bootstrap client(EventLoop loop, Duration connectDeadline, ChannelHandler handler) {
-        Class<? extends Channel> type = epoll ? EpollSocketChannel.class : NioSocketChannel.class;
         return new Bootstrap()
                 .group(loop)
-                .channel(type)
+                .channelFactory(sockets)
                 .option(ChannelOption.TCP_NODELAY, true)
                 .option(ChannelOption.SO_KEEPALIVE, true)
                 .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, (int) connectDeadline.toMillis())

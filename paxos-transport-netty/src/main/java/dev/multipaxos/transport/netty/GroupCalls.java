@@ -2,6 +2,7 @@ package dev.multipaxos.transport.netty;
 
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.retry.Backoff;
 import dev.multipaxos.wire.ClientCodec;
 import dev.multipaxos.wire.ClientMessage;
 import dev.multipaxos.wire.ClientMessage.Presence;
@@ -42,9 +43,9 @@ final class GroupCalls implements Route {
         }
     }
 
-    private static final long PAUSE_NANOS = 5_000_000;
-    private static final int PAUSE_DOUBLINGS_MAX = 6;
-    private static final int RETRY_DOUBLINGS_MAX = 4;
+    private static final long PAUSE_NANOS_MIN = 10_000_000;
+    private static final long PAUSE_NANOS_MAX = 320_000_000;
+    private static final int RETRY_FACTOR_MAX = 16;
 
     /** One in so many questions goes to any host, since those that had the group may be cut off from the news. */
     private static final int ANY_HOST_EVERY = 5;
@@ -77,7 +78,7 @@ final class GroupCalls implements Route {
     private int silences;
 
     private String trouble = "none";
-    private long notBeforeNanos = System.nanoTime();
+    private long notBeforeNanos;
 
     /** Since then nothing was heard, though it was waited for. */
     private long heardNanos;
@@ -89,6 +90,7 @@ final class GroupCalls implements Route {
         this.name = name;
         this.shared = shared;
         this.links = shared.links;
+        this.notBeforeNanos = links.nanoTime();
         this.queries = new QueryCalls<>(this, shared.frames);
         this.near = new NearGroupReads(name, this, shared);
         this.commands = new CommandCalls<>(this, shared.frames);
@@ -201,7 +203,7 @@ final class GroupCalls implements Route {
             return;
         }
         endQuestion();
-        heardNanos = System.nanoTime();
+        heardNanos = links.nanoTime();
         if (answer.group() == 0) {
             become(0);
             failAsked(call -> new PaxosException.NotHere("there is no " + this + ": create it first", List.of()));
@@ -284,7 +286,7 @@ final class GroupCalls implements Route {
     /** What a host says of a call is true even if calls go elsewhere by now. */
     void onMessage(int from, ClientMessage message) {
         if (message instanceof ClientMessage.Results results) {
-            heardNanos = System.nanoTime();
+            heardNanos = links.nanoTime();
             commands.onResults(results);
             if (renews
                     && (!commands.hasSession()
@@ -295,7 +297,7 @@ final class GroupCalls implements Route {
             }
         } else if (message instanceof ClientMessage.QueryResult result) {
             if (!near.onResult(from, result)) { // Answers of the nearest host must not hide a silent leader.
-                heardNanos = System.nanoTime();
+                heardNanos = links.nanoTime();
                 queries.onResult(result);
             }
         } else if (message instanceof ClientMessage.NotLeader news) {
@@ -365,10 +367,10 @@ final class GroupCalls implements Route {
 
     @Override
     public void pause() {
-        long now = System.nanoTime();
+        long now = links.nanoTime();
         if (now - notBeforeNanos >= 0) { // The refusals of one moment are one trouble.
-            long nanos = troubles == 0 ? 0 : PAUSE_NANOS << Math.min(troubles, PAUSE_DOUBLINGS_MAX);
-            notBeforeNanos = now + nanos - ThreadLocalRandom.current().nextLong(nanos / 2 + 1);
+            long nanos = troubles == 0 ? 0 : Backoff.delay(PAUSE_NANOS_MIN, PAUSE_NANOS_MAX, troubles - 1);
+            notBeforeNanos = now + Backoff.jitter(nanos);
             troubles++;
         }
     }
@@ -388,7 +390,7 @@ final class GroupCalls implements Route {
         trouble = why;
         host = 0;
         isRenewalAway = false;
-        heardNanos = System.nanoTime();
+        heardNanos = links.nanoTime();
         endQuestion();
         pause();
     }
@@ -401,7 +403,8 @@ final class GroupCalls implements Route {
             return;
         }
         commands.onTime(now, shared.retryNanos);
-        boolean isSilent = now - heardNanos > shared.retryNanos << Math.min(silences, RETRY_DOUBLINGS_MAX);
+        boolean isSilent =
+                now - heardNanos > Backoff.delay(shared.retryNanos, RETRY_FACTOR_MAX * shared.retryNanos, silences);
         if (isSilent && (host != 0 || question != 0)) {
             silences++;
             leave(

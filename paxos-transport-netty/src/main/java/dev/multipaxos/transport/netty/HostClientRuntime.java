@@ -57,7 +57,7 @@ final class HostClientRuntime implements ClientThread.Work, HostLinks.User {
         if (isNear) {
             group.addNear(call);
         } else {
-            group.add(call, System.nanoTime());
+            group.add(call, links.nanoTime());
         }
         wake(group);
     }
@@ -79,7 +79,7 @@ final class HostClientRuntime implements ClientThread.Work, HostLinks.User {
         sweeping = false;
         expire();
         busy.removeIf(group -> !group.isBusy());
-        long now = System.nanoTime();
+        long now = links.nanoTime();
         busy.forEach(group -> group.onTime(now));
         touched.addAll(busy);
         sweepSoon();
@@ -87,7 +87,7 @@ final class HostClientRuntime implements ClientThread.Work, HostLinks.User {
     }
 
     private void lookAtIdle() {
-        long now = System.nanoTime();
+        long now = links.nanoTime();
         byName.values().removeIf(group -> group.endIfIdle(now));
         for (GroupCalls group : byName.values()) {
             if (group.renewIfDue(now)) {
@@ -100,7 +100,7 @@ final class HostClientRuntime implements ClientThread.Work, HostLinks.User {
     @Override
     public void flush() {
         if (!closed) {
-            long now = System.nanoTime();
+            long now = links.nanoTime();
             for (var each = touched.iterator(); each.hasNext(); each.remove()) {
                 each.next().send(now);
             }
@@ -139,7 +139,7 @@ final class HostClientRuntime implements ClientThread.Work, HostLinks.User {
 
     @Override
     public void expire() {
-        long now = System.nanoTime();
+        long now = links.nanoTime();
         busy.forEach(group -> group.expire(now));
     }
 

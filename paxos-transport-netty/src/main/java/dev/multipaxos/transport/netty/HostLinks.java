@@ -71,6 +71,10 @@ final class HostLinks {
         this.user = user;
     }
 
+    long nanoTime() {
+        return loops.nanoTime();
+    }
+
     /** Looks for a host, unless one is connected. */
     void search() {
         if (connected.isEmpty() && scout == null && !closed) {

@@ -23,7 +23,7 @@ final class MembersCalls {
     private final ServerLink link;
     private final WriteQueue writeQueue;
     private final List<MembersCall<?>> open = new ArrayList<>();
-    private long askedNanos = System.nanoTime() - ASK_NANOS;
+    private long askedNanos;
     /** Since when a question has had no answer; 0: each has one. */
     private long silentSinceNanos;
     /** What the member that is connected has said last. */
@@ -32,6 +32,7 @@ final class MembersCalls {
     MembersCalls(ServerLink link, WriteQueue writeQueue) {
         this.link = link;
         this.writeQueue = writeQueue;
+        this.askedNanos = link.nanoTime() - ASK_NANOS;
     }
 
     boolean isEmpty() {
@@ -40,7 +41,7 @@ final class MembersCalls {
 
     void add(MembersCall<?> call) {
         open.add(call);
-        askedNanos = System.nanoTime() - ASK_NANOS; // at once
+        askedNanos = link.nanoTime() - ASK_NANOS; // at once
         ClientMessage.Description last = known;
         if (last != null) {
             read(last);
@@ -52,7 +53,7 @@ final class MembersCalls {
         if (link.knowsChanges()) {
             offer(new ClientMessage.Describe(0));
         }
-        askedNanos = System.nanoTime() - ASK_NANOS;
+        askedNanos = link.nanoTime() - ASK_NANOS;
     }
 
     void onDisconnected() {

@@ -125,7 +125,7 @@ final class NearGroupReads implements Route {
     private void dropOut(int runner) {
         runners.remove(runner);
         if (question != 0 && runners.isEmpty()) {
-            giveUp(System.nanoTime());
+            giveUp(shared.links.nanoTime());
         }
     }
 
@@ -166,7 +166,7 @@ final class NearGroupReads implements Route {
         if (isOwn && result.slot() == 0 && result.status() == ClientMessage.Status.OK) {
             // It has executed nothing: the group may be moving there, and its state be still to come.
             forgetHost();
-            giveUp(System.nanoTime());
+            giveUp(shared.links.nanoTime());
         } else {
             queries.onResult(result);
         }
@@ -213,7 +213,7 @@ final class NearGroupReads implements Route {
 
     @Override
     public void progress() {
-        long now = System.nanoTime();
+        long now = shared.links.nanoTime();
         if (now - racedNanos > RACE_EVERY_NANOS) {
             endRace();
             race(now);
@@ -229,7 +229,7 @@ final class NearGroupReads implements Route {
     public void leave(String why) {
         group.noteTrouble("host " + host + ": " + why);
         leftOut.add(host);
-        leftOutNanos = System.nanoTime();
+        leftOutNanos = shared.links.nanoTime();
         forgetHost();
     }
 }

@@ -113,17 +113,17 @@ final class NearReads<R> implements ServerLink.User {
         if (link.knowsChanges()) { // the first question: its answer comes before all others
             frames.offer(new ClientMessage.Describe(0));
         }
-        flush(System.nanoTime());
+        flush(link.nanoTime());
     }
 
     @Override
     public void onReady() {
-        flush(System.nanoTime());
+        flush(link.nanoTime());
     }
 
     @Override
     public void onBurstEnd() {
-        flush(System.nanoTime());
+        flush(link.nanoTime());
         if (!reading) {
             tell.run();
         }
@@ -144,7 +144,7 @@ final class NearReads<R> implements ServerLink.User {
                 if (!changes.hear(members)) {
                     link.failed("it belongs to another cluster than the servers before");
                 }
-                flush(System.nanoTime());
+                flush(link.nanoTime());
             } else if (message instanceof ClientMessage.NotLeader refusal && refusal.id() != 0) {
                 // it has no state to answer from, or cannot confirm it
                 queries.onRefused(refusal.id());

@@ -1,6 +1,7 @@
 package dev.multipaxos.transport.netty;
 
 import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.retry.Backoff;
 import dev.multipaxos.spi.Transport.Receiver;
 import dev.multipaxos.spi.Transport.Verdict;
 import io.netty.channel.Channel;
@@ -11,7 +12,6 @@ import java.net.InetSocketAddress;
 import java.util.LinkedHashSet;
 import java.util.Set;
 import java.util.concurrent.ScheduledFuture;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -229,9 +229,9 @@ final class PeerLink {
     private long backOffNanos() {
         long min = shared.options().reconnectMin().toNanos();
         long max = shared.options().reconnectMax().toNanos();
-        long pause = refused ? max : Math.min(max, min << Math.min(failures, 20));
+        long pause = refused ? max : Backoff.delay(min, max, failures);
         failures++;
-        return pause / 2 + ThreadLocalRandom.current().nextLong(pause / 2 + 1);
+        return Backoff.jitter(pause);
     }
 
     private void redialLater(long pauseNanos) {
@@ -312,7 +312,7 @@ final class PeerLink {
                 reasonsLogged.clear();
             }
             refused = false;
-            admittedNanos = System.nanoTime();
+            admittedNanos = shared.loops().nanoTime();
             ping();
             writeQueue.connected(context.channel());
             use.connected(context.channel());
@@ -343,7 +343,7 @@ final class PeerLink {
             writeQueue.disconnected(ended);
             channel = null;
             if (wasAdmitted
-                    && System.nanoTime() - admittedNanos
+                    && shared.loops().nanoTime() - admittedNanos
                             > shared.options().reconnectMax().toNanos()) {
                 failures = 0; // it was a good connection: try again soon
             }

@@ -1,6 +1,7 @@
 package dev.multipaxos.transport.netty;
 
 import dev.multipaxos.PaxosException;
+import dev.multipaxos.retry.Backoff;
 import dev.multipaxos.wire.ClientMessage;
 import dev.multipaxos.wire.ReadTerms;
 import dev.multipaxos.wire.ReadTerms.Guarantee;
@@ -22,7 +23,7 @@ final class QueryCalls<R> {
     /** A member answers a query for what changes after so long at the latest, and 5 s of it are its own. */
     private static final long WATCH_NANOS = 6_000_000_000L;
 
-    private static final int DOUBLINGS_MAX = 8;
+    private static final int RETRY_FACTOR_MAX = 256;
 
     private final Route link;
     private final SubmitFrames frames;
@@ -74,7 +75,7 @@ final class QueryCalls<R> {
      */
     boolean isLeftAlone(long now, long retryNanos) {
         for (ClientCall<R> query : away.values()) {
-            long patience = retryNanos << Math.min(query.tries() - 1, DOUBLINGS_MAX);
+            long patience = Backoff.delay(retryNanos, RETRY_FACTOR_MAX * retryNanos, query.tries() - 1);
             if (now - query.sentNanos() - (query.known == 0 ? 0 : WATCH_NANOS) > patience) {
                 return true;
             }

@@ -99,7 +99,7 @@ final class ServerLink implements ServerConnection.Listener, Route {
         this.loops = loops;
         this.loop = loop;
         this.resolver = resolver;
-        this.servers = new Servers(settings.servers());
+        this.servers = new Servers(settings.servers(), loops::nanoTime);
         this.writeQueue = writeQueue;
         this.user = user;
     }
@@ -140,6 +140,10 @@ final class ServerLink implements ServerConnection.Listener, Route {
         return knowsReads;
     }
 
+    long nanoTime() {
+        return loops.nanoTime();
+    }
+
     Servers servers() {
         return servers;
     }
@@ -156,7 +160,7 @@ final class ServerLink implements ServerConnection.Listener, Route {
 
     @Override
     public void pause() {
-        long now = System.nanoTime();
+        long now = loops.nanoTime();
         if (now - notBeforeNanos < 0) {
             return; // the refusals of one moment are one trouble
         }
@@ -167,7 +171,7 @@ final class ServerLink implements ServerConnection.Listener, Route {
 
     /** Waits no more. */
     void resume() {
-        notBeforeNanos = System.nanoTime();
+        notBeforeNanos = loops.nanoTime();
         user.onReady();
     }
 
@@ -266,7 +270,7 @@ final class ServerLink implements ServerConnection.Listener, Route {
         cluster = member.cluster();
         troublesLogged.clear();
         writeQueue.connected(connection.channel());
-        notBeforeNanos = System.nanoTime();
+        notBeforeNanos = loops.nanoTime();
         user.onConnected();
     }
 

@@ -1,5 +1,6 @@
 package dev.multipaxos.transport.netty;
 
+import dev.multipaxos.retry.Backoff;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -7,8 +8,8 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -17,10 +18,11 @@ import org.jspecify.annotations.Nullable;
  */
 final class Servers {
 
-    private static final long PAUSE_NANOS_MIN = TimeUnit.MILLISECONDS.toNanos(10);
-    private static final int DOUBLINGS_MAX = 6;
+    private static final long PAUSE_NANOS_MIN = TimeUnit.MILLISECONDS.toNanos(20);
+    private static final long PAUSE_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(640);
     private static final long AVOIDED_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
+    private final LongSupplier clock;
     private final List<HostPort> seeds;
     private List<HostPort> known;
     /** Who failed, and until when nobody's word sends us back there: followers name a dead leader until they elect another. */
@@ -31,7 +33,8 @@ final class Servers {
     private int troubles;
     private @Nullable HostPort leader;
 
-    Servers(List<HostPort> seeds) {
+    Servers(List<HostPort> seeds, LongSupplier clock) {
+        this.clock = clock;
         this.seeds = List.copyOf(seeds);
         this.known = this.seeds;
     }
@@ -60,12 +63,12 @@ final class Servers {
 
     /** A server cannot be reached, or does not answer. */
     void failed(HostPort address) {
-        avoidedUntilNanos.put(address, System.nanoTime() + AVOIDED_NANOS);
+        avoidedUntilNanos.put(address, clock.getAsLong() + AVOIDED_NANOS);
     }
 
     private boolean isAvoided(HostPort address) {
         Long until = avoidedUntilNanos.get(address);
-        return until != null && System.nanoTime() - until < 0;
+        return until != null && clock.getAsLong() - until < 0;
     }
 
     /**
@@ -102,8 +105,8 @@ final class Servers {
      * if it is known who leads}
      */
     long pauseNanos() {
-        int doublings = Math.min(troubles++, leader == null ? DOUBLINGS_MAX : 1);
-        long pause = doublings == 0 ? 0 : PAUSE_NANOS_MIN << doublings;
-        return pause / 2 + ThreadLocalRandom.current().nextLong(pause / 2 + 1);
+        int before = troubles++;
+        long max = leader == null ? PAUSE_NANOS_MAX : PAUSE_NANOS_MIN;
+        return before == 0 ? 0 : Backoff.jitter(Backoff.delay(PAUSE_NANOS_MIN, max, before - 1));
     }
 }

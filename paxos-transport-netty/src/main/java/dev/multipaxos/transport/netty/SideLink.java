@@ -17,8 +17,9 @@ final class SideLink implements PeerLink.Use {
     private final byte hello;
     private final BooleanSupplier nodeIsWanted;
     private final long idleNanos;
+    private final EventLoops loops;
     private final PeerLink link;
-    private volatile long usedNanos = System.nanoTime();
+    private volatile long usedNanos;
     private @Nullable ScheduledFuture<?> idleCheck; // the event loop's
     private boolean closed; // guarded by this
 
@@ -41,6 +42,8 @@ final class SideLink implements PeerLink.Use {
             BooleanSupplier nodeIsWanted) {
         this.hello = hello;
         this.nodeIsWanted = nodeIsWanted;
+        loops = shared.loops();
+        usedNanos = loops.nanoTime();
         idleNanos = shared.options().bulkIdle().toNanos();
         link = new PeerLink(shared, node, address, queuedBytesMax, this);
     }
@@ -62,7 +65,7 @@ final class SideLink implements PeerLink.Use {
 
     /** Dials, unless it is connected; then it stays so for a while. Any thread. {@return whether frames can be sent} */
     boolean use() {
-        usedNanos = System.nanoTime();
+        usedNanos = loops.nanoTime();
         if (link.writeQueue().isConnected()) {
             return true;
         }
@@ -98,7 +101,7 @@ final class SideLink implements PeerLink.Use {
 
     @Override
     public boolean isWanted() {
-        return nodeIsWanted.getAsBoolean() && System.nanoTime() - usedNanos < idleNanos;
+        return nodeIsWanted.getAsBoolean() && loops.nanoTime() - usedNanos < idleNanos;
     }
 
     @Override

@@ -13,7 +13,7 @@ class ServersTest {
     private static final int FAILURES = 100_000; // of a day
 
     private final List<HostPort> seeds = List.of(HostPort.parse("a:1"), HostPort.parse("b:1"), HostPort.parse("c:1"));
-    private final Servers servers = new Servers(seeds);
+    private final Servers servers = new Servers(seeds, () -> 0);
 
     @Test
     void after_a_day_without_an_answer_all_are_still_tried_about_once_a_second() {
