@@ -22,7 +22,7 @@ final class SecurityDiagnosis {
     private static final int NOTICE_FRACTION = 5;
 
     private static final String RENEW = "Replace the certificate files; they are reloaded without a restart";
-    private static final String FINISH = "Take a snapshot on this member to rewrite them (paxos snapshot)";
+    private static final String FINISH = "Rewrite them with paxos rotate-keys, or with finishKeyRotation()";
 
     private SecurityDiagnosis() {}
 
@@ -36,32 +36,32 @@ final class SecurityDiagnosis {
     private static void checkCertificates(CertificateStatus tls, Instant now, List<Problem> problems) {
         for (Certificate certificate : tls.certificates()) {
             String name = "the certificate " + certificate.name();
-            if (now.isAfter(certificate.notAfter())) {
+            Instant notBefore = Instant.ofEpochMilli(certificate.notBeforeMillis());
+            Instant notAfter = Instant.ofEpochMilli(certificate.notAfterMillis());
+            if (now.isAfter(notAfter)) {
                 problems.add(new Problem(
                         Reason.CERTIFICATE_INVALID,
-                        name + " expired at " + certificate.notAfter() + ", so new connections fail",
+                        name + " expired at " + notAfter + ", so new connections fail",
                         RENEW + ". Do not restart any member until then"));
-            } else if (now.isBefore(certificate.notBefore())) {
+            } else if (now.isBefore(notBefore)) {
                 problems.add(new Problem(
                         Reason.CERTIFICATE_INVALID,
-                        name + " is not valid before " + certificate.notBefore() + ", so new connections fail",
+                        name + " is not valid before " + notBefore + ", so new connections fail",
                         "Check the clock of this machine, or replace the certificate files"));
-            } else if (Duration.between(now, certificate.notAfter()).compareTo(notice(certificate)) <= 0) {
-                problems.add(new Problem(
-                        Reason.CERTIFICATE_EXPIRING, name + " expires at " + certificate.notAfter(), RENEW));
+            } else if (Duration.between(now, notAfter).compareTo(notice(notBefore, notAfter)) <= 0) {
+                problems.add(new Problem(Reason.CERTIFICATE_EXPIRING, name + " expires at " + notAfter, RENEW));
             }
         }
         if (!tls.problem().isEmpty()) {
             problems.add(new Problem(
                     Reason.CERTIFICATE_UNREADABLE,
-                    "a restart would fail, because the certificate files cannot be loaded: " + tls.problem(),
+                    "the certificate files would not work after a restart: " + tls.problem(),
                     "Correct the files before you restart this member"));
         }
     }
 
-    private static Duration notice(Certificate certificate) {
-        Duration fraction = Duration.between(certificate.notBefore(), certificate.notAfter())
-                .dividedBy(NOTICE_FRACTION);
+    private static Duration notice(Instant notBefore, Instant notAfter) {
+        Duration fraction = Duration.between(notBefore, notAfter).dividedBy(NOTICE_FRACTION);
         return fraction.compareTo(NOTICE_MAX) < 0 ? fraction : NOTICE_MAX;
     }
 

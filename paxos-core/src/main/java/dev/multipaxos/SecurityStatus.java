@@ -32,7 +32,7 @@ public record SecurityStatus(CertificateStatus tls, EncryptionStatus encryption,
     /** {@return when the first of the certificates expires; null if there are none} */
     public @Nullable Instant certificateExpiry() {
         return tls.certificates().stream()
-                .map(CertificateStatus.Certificate::notAfter)
+                .map(certificate -> Instant.ofEpochMilli(certificate.notAfterMillis()))
                 .min(Comparator.naturalOrder())
                 .orElse(null);
     }

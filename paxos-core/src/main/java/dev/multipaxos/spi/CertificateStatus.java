@@ -1,6 +1,5 @@
 package dev.multipaxos.spi;
 
-import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
 
@@ -20,15 +19,13 @@ public record CertificateStatus(List<Certificate> certificates, String problem) 
      * The validity period of one certificate.
      *
      * @param name identifies the certificate in messages, such as {@code CN=node-1 in /etc/orders/node-1.pem}
-     * @param notBefore when it becomes valid
-     * @param notAfter when it expires
+     * @param notBeforeMillis when it becomes valid, in milliseconds since 1970
+     * @param notAfterMillis when it expires, in milliseconds since 1970
      */
-    public record Certificate(String name, Instant notBefore, Instant notAfter) {
-        /** Rejects null values. */
+    public record Certificate(String name, long notBeforeMillis, long notAfterMillis) {
+        /** Rejects a null name. */
         public Certificate {
             Objects.requireNonNull(name, "name");
-            Objects.requireNonNull(notBefore, "notBefore");
-            Objects.requireNonNull(notAfter, "notAfter");
         }
     }
 

@@ -10,7 +10,6 @@ import dev.multipaxos.spi.DiskSpace;
 import dev.multipaxos.spi.EncryptionStatus;
 import java.time.Duration;
 import java.time.Instant;
-import java.time.format.DateTimeParseException;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -87,7 +86,7 @@ public final class StatusText {
     private static void put(List<String> fields, SecurityStatus security) {
         put(fields, "checkedAtMillis", security.checkedAt().toEpochMilli());
         for (Certificate each : security.tls().certificates()) {
-            put(fields, "certificate", each.notBefore() + " " + each.notAfter() + " " + each.name());
+            put(fields, "certificate", each.notBeforeMillis() + " " + each.notAfterMillis() + " " + each.name());
         }
         put(fields, "certificateProblem", security.tls().problem());
         EncryptionStatus encryption = security.encryption();
@@ -195,11 +194,7 @@ public final class StatusText {
 
     private static Certificate certificate(String line) {
         String[] words = words(line, 3);
-        try {
-            return new Certificate(words[2], Instant.parse(words[0]), Instant.parse(words[1]));
-        } catch (DateTimeParseException e) {
-            throw new IllegalArgumentException("this is no status: " + line, e);
-        }
+        return new Certificate(words[2], Long.parseLong(words[0]), Long.parseLong(words[1]));
     }
 
     private static String[] words(String line, int count) {

@@ -61,8 +61,7 @@ class StatusTextTest {
                 case "SecurityStatus" ->
                     new SecurityStatus(
                             new CertificateStatus(
-                                    List.of(new Certificate("CN=node 1 in a.pem", Instant.EPOCH, Instant.MAX)),
-                                    "a.key is missing"),
+                                    List.of(new Certificate("CN=node 1 in a.pem", 1_000, 2_000)), "a.key is missing"),
                             new EncryptionStatus("new key", 1, 2, List.of("a,b", "new key"), "key 'a,b' is missing"),
                             Instant.ofEpochMilli(number));
                 case "List" ->
