@@ -365,7 +365,7 @@ public final class ClientCodec {
                     }
                 }
                 case ClientProto.NotLeader.DISK_FULL_FIELD_NUMBER << 3 | DELIMITED ->
-                    diskFull = in.readStringRequireUtf8();
+                    diskFull = PeerText.oneLine(in.readStringRequireUtf8());
                 default -> Head.skip(in, tag);
             }
         }

@@ -140,7 +140,7 @@ final class EdgeFields {
                             -refused.getId(),
                             refused.getSession(),
                             Head.notNegative("a sequence", refused.getSequence()),
-                            refused.getWhy());
+                            PeerText.oneLine(refused.getWhy()));
                 }
                 return new Edge.ForwardRefused(refused.getId(), refused.getOverloaded(), leader(refused.getLeader()));
             }
@@ -160,10 +160,11 @@ final class EdgeFields {
             }
             case PeerHead.HAND_OVER_REFUSED_FIELD_NUMBER -> {
                 PeerProto.HandOverRefused refused = Head.readMessage(in, HAND_OVER_REFUSED);
-                return new Edge.HandOverRefused(leader(refused.getTo()), refused.getWhy());
+                return new Edge.HandOverRefused(leader(refused.getTo()), PeerText.oneLine(refused.getWhy()));
             }
             case PeerHead.DISK_FULL_FIELD_NUMBER -> {
-                return new Edge.DiskFull(Head.readMessage(in, DISK_FULL).getWhy());
+                return new Edge.DiskFull(
+                        PeerText.oneLine(Head.readMessage(in, DISK_FULL).getWhy()));
             }
             case PeerHead.COPY_DIGEST_FIELD_NUMBER -> {
                 return digest(Head.readMessage(in, COPY_DIGEST));

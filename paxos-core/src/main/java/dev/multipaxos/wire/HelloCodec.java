@@ -113,7 +113,8 @@ public final class HelloCodec {
                         greeting.getClient().getCluster(),
                         Head.group(greeting.getClient().getGroup()));
             case REFUSAL ->
-                new Hello.Refusal(version, greeting.getRefusal().getReason(), exclusion(greeting.getRefusal()));
+                new Hello.Refusal(
+                        version, PeerText.oneLine(greeting.getRefusal().getReason()), exclusion(greeting.getRefusal()));
             case KIND_NOT_SET ->
                 throw Head.bad("a greeting of version " + version + " is of an unknown kind; this side speaks version "
                         + Hello.PROTOCOL_VERSION);
@@ -155,10 +156,10 @@ public final class HelloCodec {
                         (int) Head.notNegative("the application's version", member.getVersion()),
                         (int) Head.notNegative("the largest value", member.getValueBytesMax()),
                         (int) Head.notNegative("the largest frame", member.getFrameBytesMax())),
-                member.getAddress(),
+                PeerText.oneLine(member.getAddress()),
                 member.getPriority(),
                 Contact.Kind.of(member.getKind()),
                 member.getFirstChange(),
-                RegisterCodec.zone(member.getZone()));
+                RegisterCodec.zone(PeerText.oneLine(member.getZone())));
     }
 }

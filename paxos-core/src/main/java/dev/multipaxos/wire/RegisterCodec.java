@@ -199,7 +199,7 @@ public final class RegisterCodec {
                 proto.getChange(),
                 (int) Head.notNegative("the awaited node", proto.getNode()),
                 Head.notNegative("the slots to go", proto.getSlots()),
-                proto.getWhy(),
+                PeerText.oneLine(proto.getWhy()),
                 proto.getRefused(),
                 Head.notNegative("the slot of a change", proto.getSlot()),
                 proto.getSettled(),

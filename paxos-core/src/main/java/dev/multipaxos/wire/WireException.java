@@ -14,6 +14,6 @@ public final class WireException extends IOException {
      * @param cause the parser's complaint, if it made one
      */
     public WireException(String message, @Nullable Throwable cause) {
-        super(message, cause);
+        super(PeerText.oneLine(message), cause);
     }
 }

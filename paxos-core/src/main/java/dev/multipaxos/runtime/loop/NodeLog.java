@@ -1,5 +1,6 @@
 package dev.multipaxos.runtime.loop;
 
+import dev.multipaxos.wire.PeerText;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -13,7 +14,8 @@ import org.slf4j.spi.LoggingEventBuilder;
 
 /**
  * The logger of a node's parts. Where a thread works for one of a host's groups, each line names the group, and the
- * host says at which level it is written: what is news of a single node is noise of ten thousand. Thread-safe.
+ * host says at which level it is written: what is news of a single node is noise of ten thousand. A message is always
+ * one line, because its arguments may come from peers and clients. Thread-safe.
  */
 public final class NodeLog extends LegacyAbstractLogger {
 
@@ -63,13 +65,14 @@ public final class NodeLog extends LegacyAbstractLogger {
         if (line instanceof CallerBoundaryAware located) {
             located.setCallerBoundary(getFullyQualifiedCallerName());
         }
-        if (speaker != null) {
-            // The name of a group may have braces, so it cannot be a part of the pattern.
-            line.log(speaker.prefix() + MessageFormatter.basicArrayFormat(pattern, arguments));
-        } else if (arguments == null) {
-            line.log(pattern);
+        // The name of a group may have braces, so it cannot be a part of the pattern.
+        String prefix = speaker == null ? "" : speaker.prefix();
+        String formatted = MessageFormatter.basicArrayFormat(pattern, arguments);
+        String message = PeerText.oneLine(prefix + formatted);
+        if (arguments != null && message.equals(formatted)) {
+            line.log(pattern, arguments); // structured logs keep the arguments
         } else {
-            line.log(pattern, arguments);
+            line.log(message);
         }
     }
 

@@ -59,6 +59,13 @@ class NodeLogTest {
     }
 
     @Test
+    void an_argument_with_line_breaks_and_escape_codes_stays_on_one_line() {
+        log.warn("node {} refuses: {}", 3, "no\r\nERROR \u001b[31m{}");
+
+        assertThat(lines.list).map(Object::toString).containsExactly("[WARN] node 3 refuses: no??ERROR ?[31m{}");
+    }
+
+    @Test
     void a_line_of_a_group_names_it_and_has_the_level_that_its_host_wants() {
         NodeLog.speakFor(new Quiet("group {}: "));
         log.info("node {} leads", 3);

@@ -57,8 +57,8 @@ final class Believed extends X509ExtendedTrustManager {
 
         Unbelieved(X509Certificate certificate, CertificateException why) {
             super(
-                    "the certificate of " + certificate.getSubjectX500Principal() + ", signed by "
-                            + certificate.getIssuerX500Principal() + ", is not believed: " + TlsTrouble.why(why),
+                    "the certificate of " + CertificateNames.subject(certificate) + ", signed by "
+                            + CertificateNames.issuer(certificate) + ", is not believed: " + TlsTrouble.why(why),
                     why.getCause()); // by which Java chooses what to tell the other side
         }
     }

@@ -1,6 +1,8 @@
 package dev.multipaxos.transport.netty;
 
+import dev.multipaxos.wire.PeerText;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.security.cert.CertificateParsingException;
 import java.security.cert.X509Certificate;
 import java.util.ArrayList;
@@ -49,19 +51,30 @@ record CertificateNames(String cluster, Set<Integer> nodes, Set<String> clients,
     /**
      * Reads an own certificate.
      *
+     * @param file where it came from, for the message
      * @return whom it names
      * @throws IOException if it names nobody, or somebody in several clusters
      */
-    static CertificateNames own(X509Certificate certificate) throws IOException {
+    static CertificateNames own(X509Certificate certificate, Path file) throws IOException {
         Set<String> clusters = new TreeSet<>();
         names(certificate).forEach(name -> clusters.add(cluster(name)));
         if (clusters.size() != 1) {
-            throw new IOException("the certificate of " + certificate.getSubjectX500Principal() + " names "
+            throw new IOException("the certificate of " + subject(certificate) + " in " + file + " names "
                     + (clusters.isEmpty() ? "no node and no client" : "several clusters, " + clusters)
                     + ". Among its subject alternative names there must be a URI multipaxos://CLUSTER/node/ID, or"
                     + " multipaxos://CLUSTER/client/NAME; there are " + text(certificate));
         }
         return of(certificate, clusters.iterator().next());
+    }
+
+    /** {@return the subject of a certificate, safe for the log} Whoever created the certificate chose the text. */
+    static String subject(X509Certificate certificate) {
+        return PeerText.oneLine(certificate.getSubjectX500Principal().toString());
+    }
+
+    /** {@return the issuer of a certificate, safe for the log} */
+    static String issuer(X509Certificate certificate) {
+        return PeerText.oneLine(certificate.getIssuerX500Principal().toString());
     }
 
     private static String cluster(Matcher name) {
@@ -79,11 +92,12 @@ record CertificateNames(String cluster, Set<Integer> nodes, Set<String> clients,
         return names;
     }
 
-    private static String text(X509Certificate certificate) {
+    /** {@return the subject alternative names of a certificate, safe for the log} */
+    static String text(X509Certificate certificate) {
         String text = alternatives(certificate).stream()
                 .map(alternative -> String.valueOf(alternative.get(1)))
                 .collect(Collectors.joining(", "));
-        return text.isEmpty() ? "none" : Connection.oneLine(text);
+        return text.isEmpty() ? "none" : PeerText.oneLine(text);
     }
 
     private static Collection<List<?>> alternatives(X509Certificate certificate) {

@@ -1,5 +1,7 @@
 package dev.multipaxos.transport.netty;
 
+import dev.multipaxos.spi.CertificateStatus;
+import dev.multipaxos.wire.PeerText;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslHandler;
@@ -35,10 +37,12 @@ final class Certificates implements AutoCloseable {
     private final TlsThreads threads;
     private final ExpiryWarnings warnings = new ExpiryWarnings(LOG);
     private volatile InUse inUse;
+    private volatile CertificateStatus status;
 
     // Whoever looks at the files has these.
     private List<byte[]> contents;
     private String trouble = ""; // of the last look
+    private boolean startedWithFlaw; // files that are reloaded later are rejected if they have one
     private IntSupplier node = () -> 0;
     private String told = ""; // what trouble was logged last
 
@@ -54,6 +58,42 @@ final class Certificates implements AutoCloseable {
         this.threads = new TlsThreads(threadNames);
         this.contents = contents();
         this.inUse = InUse.of(settings.files(), contents);
+        this.status = new CertificateStatus(validity(inUse, settings.files()), "");
+    }
+
+    private static List<CertificateStatus.Certificate> validity(InUse loaded, TlsFiles files) {
+        Credentials credentials = loaded.credentials();
+        return credentials.trustPath().stream()
+                .map(certificate -> new CertificateStatus.Certificate(
+                        CertificateNames.subject(certificate) + " in "
+                                + (credentials.chain().contains(certificate)
+                                        ? files.certificateFile()
+                                        : files.authorityFile()),
+                        certificate.getNotBefore().toInstant().toEpochMilli(),
+                        certificate.getNotAfter().toInstant().toEpochMilli()))
+                .toList();
+    }
+
+    /** {@return the certificates in use, and why the files would not work after a restart} It does not block. */
+    CertificateStatus status() {
+        return status;
+    }
+
+    /** An expired certificate is no problem of the files: the node sees that from the dates. */
+    private void publishStatus() {
+        List<CertificateStatus.Certificate> certificates = validity(inUse, settings.files());
+        long now = System.currentTimeMillis();
+        boolean datesAreValid =
+                certificates.stream().allMatch(each -> each.notBeforeMillis() <= now && now < each.notAfterMillis());
+        String problem = told;
+        if (problem.isEmpty() && startedWithFlaw && datesAreValid) {
+            String flaw = flaw(inUse);
+            problem = flaw == null
+                    ? ""
+                    : "other members refuse the certificate in "
+                            + settings.files().certificateFile() + ": " + flaw;
+        }
+        status = new CertificateStatus(certificates, problem);
     }
 
     private List<byte[]> contents() throws IOException {
@@ -77,8 +117,10 @@ final class Certificates implements AutoCloseable {
         node = self;
         String flaw = flaw(inUse);
         if (flaw != null) {
+            startedWithFlaw = true;
             LOG.warn("others will refuse this side: {}. Correct {}, which are read again by themselves", flaw, files());
         }
+        publishStatus();
         warnings.look(inUse.credentials(), files());
         threads.repeat(this::look, settings.checkEvery());
     }
@@ -102,13 +144,14 @@ final class Certificates implements AutoCloseable {
         } catch (IOException
                 | RuntimeException
                 | LinkageError e) { // a jar may have been replaced; look again all the same
-            String now = String.valueOf(e.getMessage());
+            String now = PeerText.oneLine(String.valueOf(e.getMessage()));
             if (now.equals(trouble) && !now.equals(told)) { // the first time a file may have been half written
                 told = now;
                 LOG.warn("the files for TLS have changed and are not used, the former certificate is: {}", now);
             }
             trouble = now;
         }
+        publishStatus();
         warnings.look(inUse.credentials(), files());
     }
 
@@ -119,12 +162,13 @@ final class Certificates implements AutoCloseable {
         }
         InUse renewed = InUse.of(settings.files(), now);
         if (!renewed.names().cluster().equals(inUse.names().cluster())) {
-            throw new IOException("it is for cluster " + renewed.names().cluster() + ", and this side belongs to "
+            throw new IOException(settings.files().certificateFile() + ": it is for cluster "
+                    + renewed.names().cluster() + ", and this side belongs to "
                     + inUse.names().cluster() + ". If that was wrong, start this side again");
         }
         String flaw = flaw(renewed);
         if (flaw != null) {
-            throw new IOException("others would refuse it, as " + flaw);
+            throw new IOException(settings.files().certificateFile() + ": others would refuse it, as " + flaw);
         }
         inUse = renewed;
         contents = now;
@@ -132,7 +176,7 @@ final class Certificates implements AutoCloseable {
         LOG.info(
                 "new connections use the new certificate {} of {}, valid until {}",
                 own().getSerialNumber().toString(16),
-                own().getSubjectX500Principal(),
+                CertificateNames.subject(own()),
                 own().getNotAfter().toInstant());
     }
 

@@ -1,5 +1,6 @@
 package dev.multipaxos.transport.netty;
 
+import dev.multipaxos.wire.PeerText;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.function.Consumer;
@@ -57,7 +58,8 @@ final class Complaints {
         warn(host + " " + what + reason.replace(remote, ""), remote + " " + what + ": " + reason, inAMinute);
     }
 
-    private synchronized void warn(String alike, String message, Consumer<Runnable> inAMinute) {
+    private synchronized void warn(String alike, String text, Consumer<Runnable> inAMinute) {
+        String message = PeerText.oneLine(text);
         String kind = kinds.containsKey(alike) || kinds.size() < KINDS_MAX ? alike : OTHERS;
         Unsaid unsaid = kinds.get(kind);
         if (unsaid != null) {

@@ -1,6 +1,7 @@
 package dev.multipaxos.transport.netty;
 
 import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.wire.PeerText;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelFutureListener;
@@ -17,7 +18,6 @@ import java.nio.channels.NotYetConnectedException;
 import java.time.Duration;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.regex.Pattern;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
@@ -37,8 +37,6 @@ abstract class Connection extends ChannelInboundHandlerAdapter {
     private static final Logger LOG = LoggerFactory.getLogger(Connection.class);
     /** A connection is given up when nothing has arrived for so many ping intervals. */
     private static final int SILENT_INTERVALS_MAX = 3;
-
-    private static final Pattern UNPRINTABLE = Pattern.compile("[\\p{Cc}\\p{Cf}\\u2028\\u2029]");
 
     private final FrameDecoder decoder = new FrameDecoder();
     private final Duration handshakeDeadline;
@@ -235,11 +233,6 @@ abstract class Connection extends ChannelInboundHandlerAdapter {
                 : reason;
     }
 
-    /** Strangers must not write lines, or the colours of a terminal, into the log. */
-    static String oneLine(String text) {
-        return UNPRINTABLE.matcher(text).replaceAll("?");
-    }
-
     private static void cancel(@Nullable ScheduledFuture<?> task) {
         if (task != null) {
             task.cancel(false);
@@ -286,7 +279,7 @@ abstract class Connection extends ChannelInboundHandlerAdapter {
     private void withoutTls(ChannelHandlerContext context, Throwable why) {
         Certificates own = certificates;
         if (own != null && !closing && !(TlsTrouble.isPlain(why) && goesWithoutTls())) {
-            onTlsTrouble(TlsTrouble.text(why, own.own()));
+            onTlsTrouble(PeerText.oneLine(TlsTrouble.text(why, own.own())));
         }
         closeNow(context.channel());
     }
@@ -306,7 +299,7 @@ abstract class Connection extends ChannelInboundHandlerAdapter {
             }
             case Frame.REFUSED -> {
                 closing = true;
-                onRefused(oneLine(clipped(frame.body().toUtf8())));
+                onRefused(PeerText.oneLine(clipped(frame.body().toUtf8())));
                 context.close();
             }
             case Frame.DATA -> {

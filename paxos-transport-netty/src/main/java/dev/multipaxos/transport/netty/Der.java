@@ -3,7 +3,7 @@ package dev.multipaxos.transport.netty;
 import java.io.ByteArrayOutputStream;
 import java.util.Arrays;
 
-/** As much of the encoding of keys as is needed to put one into another frame. */
+/** As much of the encoding of keys as is needed to recognise a file and to convert a key to PKCS#8. */
 final class Der {
 
     private Der() {}
@@ -28,6 +28,22 @@ final class Der {
         }
         element.writeBytes(content.toByteArray());
         return element.toByteArray();
+    }
+
+    /** {@return whether the bytes begin like a sequence, as certificates, keys and key stores do} */
+    static boolean isSequence(byte[] encoded) {
+        // The letter 0 has the same code as the tag, so a short length must fit, and a long one is never text.
+        return encoded.length > 2 && encoded[0] == 0x30 && (encoded[1] < 0 || encoded[1] == encoded.length - 2);
+    }
+
+    /** {@return whether the bytes at an offset are the expected ones} */
+    static boolean startsWith(byte[] encoded, int at, int... expected) {
+        for (int i = 0; i < expected.length; i++) {
+            if (at + i >= encoded.length || (encoded[at + i] & 0xff) != expected[i]) {
+                return false;
+            }
+        }
+        return true;
     }
 
     /** {@return where the content of the element begins that begins at a place} */

@@ -37,16 +37,17 @@ final class ExpiryWarnings {
         if (now.isBefore(silentUntil)) {
             return;
         }
+        List<X509Certificate> path = credentials.trustPath();
         Stream<X509Certificate> authorities = credentials.authorities().stream()
                 .filter(authority -> end(authority).isAfter(now)); // one that has ended was replaced by another
-        Stream.concat(credentials.chain().stream(), authorities)
+        Stream.concat(path.stream(), authorities)
                 .distinct()
                 .filter(certificate -> end(certificate).isBefore(now.plus(AHEAD)))
                 .forEach(certificate -> {
                     silentUntil = now.plus(PAUSE);
                     log.warn(
                             "the certificate of {} {} on {}: renew it in {}, which are read again by themselves",
-                            certificate.getSubjectX500Principal(),
+                            CertificateNames.subject(certificate),
                             end(certificate).isAfter(now) ? "ends" : "has ended",
                             end(certificate),
                             files);

@@ -1,5 +1,6 @@
 package dev.multipaxos.transport.netty;
 
+import dev.multipaxos.wire.PeerText;
 import io.netty.util.NetUtil;
 import java.util.Locale;
 
@@ -37,7 +38,9 @@ record HostPort(String host, int port) {
         if (unseen != 0) { // such as the byte-order mark of a file
             throw malformed(text, String.format(Locale.ROOT, "has a character that cannot be seen, U+%04X", unseen));
         }
-        if (host.isEmpty() || host.chars().anyMatch(c -> c <= ' ' || c == '/' || c == '[' || c == ']')) {
+        if (host.isEmpty()
+                || host.chars()
+                        .anyMatch(c -> c == ' ' || Character.isISOControl(c) || c == '/' || c == '[' || c == ']')) {
             throw malformed(text, "has no valid host");
         }
         String digits = text.substring(colon + 1);
@@ -78,7 +81,7 @@ record HostPort(String host, int port) {
     }
 
     private static IllegalArgumentException malformed(String text, String what) {
-        return new IllegalArgumentException("address '" + text + "' " + what + ": " + FORM);
+        return new IllegalArgumentException("address '" + PeerText.oneLine(text) + "' " + what + ": " + FORM);
     }
 
     @Override

@@ -3,11 +3,13 @@ package dev.multipaxos.transport.netty;
 import io.netty.handler.ssl.ClientAuth;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
+import io.netty.handler.ssl.SslProvider;
 import java.io.IOException;
 import java.security.GeneralSecurityException;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.util.List;
+import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,29 +26,36 @@ record InUse(Credentials credentials, CertificateNames names, Believed believed,
     private static final String[] PROTOCOLS = {"TLSv1.3", "TLSv1.2"};
 
     /**
+     * Netty would choose BoringSSL if netty-tcnative is on the class path. That provider fails with Ed25519 and P-521
+     * keys, also when only the peer has one, so the choice cannot depend on this side's key.
+     */
+    private static final SslProvider PROVIDER = SslProvider.JDK;
+
+    /**
      * Makes sense of files.
      *
      * @throws IOException if they make none; the message says what to do
      */
     static InUse of(TlsFiles files, List<byte[]> contents) throws IOException {
         Credentials credentials = files.read(contents);
-        credentials.checkKey();
-        CertificateNames names = CertificateNames.own(credentials.certificate());
+        CertificateNames names = CertificateNames.own(credentials.certificate(), files.certificateFile());
         X509Certificate[] chain = credentials.chain().toArray(X509Certificate[]::new);
         try {
             Believed believed = new Believed(credentials.authorities());
             SslContext accepts = SslContextBuilder.forServer(credentials.key(), chain)
                     .trustManager(believed)
                     .clientAuth(ClientAuth.REQUIRE)
+                    .sslProvider(PROVIDER)
                     .protocols(PROTOCOLS)
                     .build();
             SslContext dials = SslContextBuilder.forClient()
                     .keyManager(credentials.key(), chain)
                     .trustManager(believed)
+                    .sslProvider(PROVIDER)
                     .protocols(PROTOCOLS)
                     .build();
             return new InUse(credentials, names, believed, accepts, dials);
-        } catch (GeneralSecurityException | IllegalArgumentException e) {
+        } catch (GeneralSecurityException | SSLException | IllegalArgumentException e) {
             throw new IOException("TLS cannot be had with " + files.paths() + ": " + e.getMessage(), e);
         }
     }

@@ -31,6 +31,16 @@ final class KeyStoreFile implements TlsFiles {
     }
 
     @Override
+    public Path certificateFile() {
+        return file;
+    }
+
+    @Override
+    public Path authorityFile() {
+        return file;
+    }
+
+    @Override
     public Credentials read(List<byte[]> contents) throws IOException {
         KeyStore store = open(contents.get(0));
         try {
@@ -44,6 +54,9 @@ final class KeyStoreFile implements TlsFiles {
     }
 
     private KeyStore open(byte[] content) throws IOException {
+        if (new PemFile(file, content).isPem()) {
+            throw new IOException(file + " is no key store but a PEM file, which Tls.pem reads");
+        }
         try {
             KeyStore store = KeyStore.getInstance("PKCS12"); // Java's reads JKS as well
             store.load(new ByteArrayInputStream(content), password);
@@ -76,7 +89,12 @@ final class KeyStoreFile implements TlsFiles {
         if (!(store.getKey(keys.get(0), password) instanceof PrivateKey key) || chain == null) {
             throw new IOException("the key store " + file + " has a key without a certificate, " + keys.get(0));
         }
-        return new Credentials(
-                key, Arrays.stream(chain).map(X509Certificate.class::cast).toList(), authorities);
+        List<X509Certificate> bundle =
+                Arrays.stream(chain).map(X509Certificate.class::cast).toList();
+        if (!PrivateKeys.matches(key, bundle.get(0).getPublicKey())) {
+            throw new IOException("the key does not belong to the certificate of "
+                    + CertificateNames.subject(bundle.get(0)) + " in the key store " + file);
+        }
+        return Credentials.of(key, bundle.get(0), bundle, authorities);
     }
 }

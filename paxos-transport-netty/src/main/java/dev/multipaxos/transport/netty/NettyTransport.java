@@ -2,6 +2,7 @@ package dev.multipaxos.transport.netty;
 
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.spi.Authorizer;
+import dev.multipaxos.spi.CertificateStatus;
 import dev.multipaxos.spi.Transport;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -46,7 +47,7 @@ public final class NettyTransport implements Transport {
     private final List<WriteQueue> unflushed = new ArrayList<>();
     private volatile int frameBytesMax;
     private boolean closed;
-    private @Nullable Certificates certificates; // null: without TLS, or not read yet; guarded by this
+    private volatile @Nullable Certificates certificates; // null: without TLS, or not read yet; written under this
 
     private volatile @Nullable Running running;
 
@@ -105,11 +106,17 @@ public final class NettyTransport implements Transport {
     @Override
     public void check() throws IOException {
         NettyVersion.check();
-        certificates();
+        loadCertificates();
+    }
+
+    @Override
+    public CertificateStatus certificateStatus() {
+        Certificates loaded = certificates;
+        return loaded == null ? CertificateStatus.NONE : loaded.status();
     }
 
     /** {@return the certificates, which are read when they are needed first; null without TLS} */
-    synchronized @Nullable Certificates certificates() throws IOException {
+    synchronized @Nullable Certificates loadCertificates() throws IOException {
         if (certificates == null && tls != null) {
             certificates = new Certificates(tls, "paxos-netty-tls");
         }
@@ -133,7 +140,7 @@ public final class NettyTransport implements Transport {
             }
             this.frameBytesMax = frameBytesMax;
         }
-        Certificates certificates = certificates();
+        Certificates certificates = loadCertificates();
         Accepted accepted = new Accepted(
                 options, receiver, frameBytesMax, complaints, certificates, authorizer, this::onPeerAdmitted);
         Running started = Running.start(address, options, receiver, accepted, certificates);

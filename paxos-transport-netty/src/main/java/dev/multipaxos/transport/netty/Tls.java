@@ -14,8 +14,9 @@ import java.util.Objects;
  * multipaxos://CLUSTER/node/ID} for a node, {@code multipaxos://CLUSTER/client/NAME} for a client. The name of the
  * cluster is any word; others are let in if their certificates have the same one.
  *
- * <p>The files are read at the start, and again within 10 seconds of a change. What cannot be read then is
- * logged, and the former certificate stays in use.
+ * <p>The files are read at the start, and again within 10 seconds of a change. If the changed files cannot be
+ * used, the former certificate stays in use, and the log and the node's health report the cause. There is no
+ * revocation. TLS always uses the JDK's provider, even if netty-tcnative is on the class path.
  */
 public final class Tls {
 
@@ -39,8 +40,8 @@ public final class Tls {
     /**
      * Takes PEM files, which nobody but this process may be able to change.
      *
-     * @param certificates the own certificate first, then those between it and the authority, if there are any
-     * @param key the private key of the first one, not encrypted
+     * @param certificates the own certificate and its intermediates, in any order; other certificates are ignored
+     * @param key the private key of the own certificate, not encrypted; it may be the same file as {@code certificates}
      * @param authorities the certificates of the authorities that are believed
      * @return the settings
      */

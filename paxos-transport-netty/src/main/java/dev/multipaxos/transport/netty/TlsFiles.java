@@ -10,6 +10,12 @@ interface TlsFiles {
     /** {@return the files} */
     List<Path> paths();
 
+    /** {@return the file with the own certificate and its intermediates} */
+    Path certificateFile();
+
+    /** {@return the file with the trusted authorities} */
+    Path authorityFile();
+
     /**
      * Makes sense of what is in them.
      *

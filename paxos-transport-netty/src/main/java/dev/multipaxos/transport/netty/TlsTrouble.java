@@ -1,5 +1,6 @@
 package dev.multipaxos.transport.netty;
 
+import dev.multipaxos.wire.PeerText;
 import io.netty.handler.ssl.NotSslRecordException;
 import java.nio.channels.ClosedChannelException;
 import java.security.cert.CertPathBuilderException;
@@ -16,8 +17,8 @@ import org.jspecify.annotations.Nullable;
 /** Says for people why there is no TLS with the other side, which is "it". */
 final class TlsTrouble {
 
-    /** What the other side has said, in the words of Java, or of OpenSSL. */
-    private static final Pattern ALERT = Pattern.compile("(?:fatal alert: |_ALERT_)(\\w+)");
+    /** What the other side has said, in the words of Java. */
+    private static final Pattern ALERT = Pattern.compile("fatal alert: (\\w+)");
 
     private TlsTrouble() {}
 
@@ -64,7 +65,7 @@ final class TlsTrouble {
                         ? "this side's certificate has expired, "
                                 + own.getNotAfter().toInstant()
                         : "it does not believe this side's certificate (" + alert + "). It must know the authority "
-                                + own.getIssuerX500Principal();
+                                + CertificateNames.issuer(own);
             case "certificate_required" -> "this side shows no certificate";
             case "protocol_version" -> "the two have no version of TLS in common";
             default -> alert;
@@ -87,8 +88,7 @@ final class TlsTrouble {
             deepest = cause;
         }
         String message = String.valueOf(deepest.getMessage());
-        boolean showsNone = message.endsWith("Empty client certificate chain")
-                || message.endsWith("PEER_DID_NOT_RETURN_A_CERTIFICATE");
-        return showsNone ? "it shows no certificate" : message;
+        boolean showsNone = message.endsWith("Empty client certificate chain");
+        return showsNone ? "it shows no certificate" : PeerText.oneLine(message);
     }
 }

@@ -20,6 +20,7 @@ import java.time.format.DateTimeFormatter;
 import java.util.Arrays;
 import java.util.Base64;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
 
 /** Signs certificates, of any kind and at once, as Java itself offers no way to: RFC 5280, section 4.1. */
 final class Authority {
@@ -49,15 +50,28 @@ final class Authority {
     private static final AtomicInteger SERIALS = new AtomicInteger();
 
     final X509Certificate certificate;
-    private final PrivateKey key;
+    private final KeyPair keys;
     private final String name;
 
     Authority(String name) {
+        this(name, keys("EC", 256), null, Instant.now().plus(LONG));
+    }
+
+    private Authority(String name, KeyPair keys, @Nullable Authority issuer, Instant until) {
         this.name = name;
-        KeyPair keys = keys("EC", 256);
-        key = keys.getPrivate();
-        certificate =
-                certificate(name, keys, Instant.now().minus(LONG), Instant.now().plus(LONG), true);
+        this.keys = keys;
+        certificate = (issuer == null ? this : issuer)
+                .certificate(name, keys, Instant.now().minus(LONG), until, true);
+    }
+
+    /** {@return an intermediate authority that is valid for a year} */
+    Authority intermediate(String subject) {
+        return new Authority(subject, keys("EC", 256), this, Instant.now().plus(LONG));
+    }
+
+    /** {@return the other authority, with its name and key, in a certificate from this one} */
+    Authority certify(Authority other, Instant until) {
+        return new Authority(other.name, other.keys, this, until);
     }
 
     /** {@return a certificate that is valid for a year} */
@@ -68,6 +82,13 @@ final class Authority {
     /** {@return a certificate that began to be valid a year ago} */
     Signed sign(Instant until, String... uris) {
         return sign(keys("EC", 256), until, uris);
+    }
+
+    /** {@return a certificate with a common name of the caller's choice} */
+    Signed signAs(String subject, String... uris) {
+        KeyPair own = keys("EC", 256);
+        Instant now = Instant.now();
+        return new Signed(own.getPrivate(), certificate(subject, own, now.minus(LONG), now.plus(LONG), false, uris));
     }
 
     Signed sign(KeyPair keys, Instant until, String... uris) {
@@ -105,7 +126,7 @@ final class Authority {
                 Der.of(0xa3, Der.of(0x30, basics, alternatives)));
         try {
             Signature signature = Signature.getInstance("SHA256withECDSA");
-            signature.initSign(signs ? keys.getPrivate() : key);
+            signature.initSign(this.keys.getPrivate());
             signature.update(content);
             byte[] signed = Der.of(0x30, content, ECDSA_WITH_SHA256, Der.of(0x03, new byte[1], signature.sign()));
             return (X509Certificate)

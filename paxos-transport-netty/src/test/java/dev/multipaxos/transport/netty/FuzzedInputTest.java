@@ -108,7 +108,8 @@ public final class FuzzedInputTest {
         }
         CertificateNames.of(certificate, "shop");
         try {
-            assertThat(CertificateNames.own(certificate).cluster()).isNotEmpty();
+            assertThat(CertificateNames.own(certificate, Path.of("cert.pem")).cluster())
+                    .isNotEmpty();
         } catch (IOException e) {
             assertThat(e).message().contains("names");
         }

@@ -4,11 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import ch.qos.logback.classic.Level;
 import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.spi.CertificateStatus;
 import dev.multipaxos.transport.netty.Authority.Signed;
 import java.io.IOException;
 import java.math.BigInteger;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.security.GeneralSecurityException;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
@@ -145,6 +147,53 @@ class RenewedCertificatesTest extends LeakChecked {
         }
     }
 
+    @Test
+    void the_status_lists_the_trust_path_and_reports_files_that_would_break_a_restart() throws IOException {
+        Authority intermediate = authority.intermediate("intermediate");
+        Authority unrelated = new Authority("unrelated");
+        Signed leaf = intermediate.sign(Instant.now().plusSeconds(3_600), ONE);
+        Tls tls = leaf.files(directory, unrelated, authority).withCheckEvery(Duration.ofMillis(20));
+        Path file = directory.resolve("cert.pem");
+        Files.writeString(file, Authority.pem(intermediate.certificate), StandardOpenOption.APPEND);
+        NettyTransport transport = NettyTransport.tls(tls);
+        assertThat(transport.certificateStatus()).isEqualTo(CertificateStatus.NONE);
+        try (FakeNode one = FakeNode.started(1, transport)) {
+            CertificateStatus first = transport.certificateStatus();
+            assertThat(first.problem()).isEmpty();
+            assertThat(first.certificates())
+                    .map(CertificateStatus.Certificate::name)
+                    .containsExactly(
+                            "CN=of " + ONE + " in " + file,
+                            "CN=intermediate in " + file,
+                            "CN=our authority in " + directory.resolve("ca.pem"));
+            assertThat(first.certificates().get(0).notAfterMillis())
+                    .isEqualTo(leaf.certificate().getNotAfter().toInstant().toEpochMilli());
+
+            Files.delete(directory.resolve("key.pem"));
+            one.await(
+                    "the problem", () -> transport.certificateStatus().problem().contains("key.pem"));
+            assertThat(transport.certificateStatus().certificates()).isEqualTo(first.certificates());
+
+            authority.sign(ONE).files(directory, authority);
+            one.await(
+                    "the renewal",
+                    () -> transport.certificateStatus().certificates().size() == 2);
+            assertThat(transport.certificateStatus().problem()).isEmpty();
+        }
+    }
+
+    @Test
+    void the_status_reports_a_start_with_a_certificate_whose_intermediate_is_missing() throws IOException {
+        try (FakeNode one = started(1, authority.intermediate("intermediate").sign(ONE))) {
+            assertThat(one.transport.certificateStatus().problem())
+                    .contains("cert.pem", "signed by CN=intermediate", "none of the authorities");
+            authority.sign(ONE).files(directory.resolve("node-1"), authority);
+            one.await(
+                    "no problem",
+                    () -> one.transport.certificateStatus().problem().isEmpty());
+        }
+    }
+
     private static void awaitRenewal(FakeNode node, Signed renewed) {
         String serial = renewed.certificate().getSerialNumber().toString(16);
         node.await(
@@ -223,7 +272,7 @@ class RenewedCertificatesTest extends LeakChecked {
             one.connectTo(two);
             try {
                 TlsThreads threads =
-                        Objects.requireNonNull(transport.certificates()).threads();
+                        Objects.requireNonNull(transport.loadCertificates()).threads();
                 for (int i = 0; i < TlsThreads.COUNT; i++) {
                     threads.execute(() -> await(busy));
                 }

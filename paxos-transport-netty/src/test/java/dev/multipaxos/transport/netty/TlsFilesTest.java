@@ -13,10 +13,17 @@ import java.security.GeneralSecurityException;
 import java.security.KeyPair;
 import java.security.KeyStore;
 import java.security.cert.Certificate;
+import java.security.cert.CertificateFactory;
+import java.security.cert.X509Certificate;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Base64;
+import java.util.Collections;
 import java.util.List;
+import java.util.Random;
+import java.util.function.Function;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -53,7 +60,7 @@ class TlsFilesTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"EC, 256", "EC, 384", "RSA, 2048", "Ed25519, 255"})
+    @CsvSource({"EC, 256", "EC, 384", "EC, 521", "RSA, 2048", "Ed25519, 255"})
     void keys_of_all_kinds_are_read(String algorithm, int bits) throws IOException {
         KeyPair keys = Authority.keys(algorithm, bits);
         Signed other = authority.sign(keys, Instant.now().plus(Authority.LONG), NODE);
@@ -108,6 +115,122 @@ class TlsFilesTest {
     }
 
     @Test
+    void utf16_escaped_line_breaks_indentation_and_a_missing_final_newline_are_read() throws IOException {
+        List<Function<String, byte[]>> forms = List.of(
+                text -> ("\uFEFF" + text).getBytes(StandardCharsets.UTF_16LE),
+                text -> text.getBytes(StandardCharsets.UTF_16),
+                text -> text.replace("\n", "\\n").getBytes(StandardCharsets.UTF_8),
+                text -> text.replace("\n", "\n \u00a0\t").getBytes(StandardCharsets.UTF_8),
+                text -> (text.strip() + text.strip()).getBytes(StandardCharsets.UTF_8));
+        for (Function<String, byte[]> form : forms) {
+            Tls tls = signed.files(directory, authority);
+            for (Path file : tls.files().paths()) {
+                Files.write(file, form.apply(Files.readString(file)));
+            }
+            assertThat(read(tls).credentials().chain()).containsExactly(signed.certificate());
+        }
+    }
+
+    @Test
+    void der_files_and_pkcs7_bundles_are_read() throws GeneralSecurityException, IOException {
+        Authority intermediate = authority.intermediate("intermediate");
+        Signed leaf = intermediate.sign(NODE);
+        Tls tls = leaf.files(directory, authority);
+        byte[] bundle = CertificateFactory.getInstance("X.509")
+                .generateCertPath(List.of(leaf.certificate(), intermediate.certificate))
+                .getEncoded("PKCS7");
+        Files.write(directory.resolve("key.pem"), leaf.key().getEncoded());
+        Files.write(directory.resolve("ca.pem"), authority.certificate.getEncoded());
+        Files.write(directory.resolve("cert.pem"), bundle);
+        assertThat(read(tls).credentials().chain()).containsExactly(leaf.certificate(), intermediate.certificate);
+        write("cert.pem", Authority.pem("PKCS7", bundle));
+        assertThat(read(tls).credentials().chain()).containsExactly(leaf.certificate(), intermediate.certificate);
+    }
+
+    private void writeBundle(List<X509Certificate> bundle) throws IOException {
+        write("cert.pem", bundle.stream().map(Authority::pem).collect(Collectors.joining()));
+    }
+
+    @Test
+    void a_bundle_in_any_order_with_root_duplicates_and_strangers_gives_the_same_chain() throws IOException {
+        Authority upper = authority.intermediate("upper");
+        Authority lower = upper.intermediate("lower");
+        Signed leaf = lower.sign(NODE);
+        Tls tls = leaf.files(directory, authority);
+        List<X509Certificate> bundle = new ArrayList<>(List.of(
+                leaf.certificate(),
+                leaf.certificate(),
+                lower.certificate,
+                upper.certificate,
+                upper.certificate,
+                authority.certificate,
+                upper.intermediate("lower").certificate, // the same name with another key
+                lower.sign(NODE).certificate()));
+        for (int seed = 0; seed < 8; seed++) {
+            Collections.shuffle(bundle, new Random(seed));
+            writeBundle(bundle);
+            InUse read = read(tls);
+            assertThat(read.credentials().chain())
+                    .containsExactly(leaf.certificate(), lower.certificate, upper.certificate);
+            assertThat(read.flaw()).isNull();
+        }
+    }
+
+    @Test
+    void a_bundle_with_expired_and_cross_signed_certificates_gives_the_chain_that_is_trusted() throws IOException {
+        Instant past = Instant.now().minusSeconds(60);
+        Instant future = Instant.now().plus(Authority.LONG);
+        Authority otherRoot = new Authority("another root");
+        Authority intermediate = authority.intermediate("intermediate");
+        KeyPair keys = Authority.keys("EC", 256);
+        Signed leaf = intermediate.sign(keys, future, NODE);
+        Tls tls = leaf.files(directory, authority);
+        writeBundle(List.of(
+                intermediate.sign(keys, past, NODE).certificate(),
+                leaf.certificate(),
+                authority.certify(intermediate, past).certificate,
+                otherRoot.certify(intermediate, future.plus(Authority.LONG)).certificate,
+                intermediate.certificate,
+                otherRoot.certify(authority, past).certificate));
+        InUse read = read(tls);
+        assertThat(read.credentials().chain()).containsExactly(leaf.certificate(), intermediate.certificate);
+        assertThat(read.flaw()).isNull();
+    }
+
+    @Test
+    void one_file_can_hold_the_key_and_the_chain() throws IOException {
+        signed.files(directory, authority);
+        Path both = write(
+                "both.pem",
+                Authority.pem(authority.certificate)
+                        + Authority.pem("ENCRYPTED PRIVATE KEY", new byte[100])
+                        + Authority.pem("PRIVATE KEY", signed.key().getEncoded())
+                        + Authority.pem(signed.certificate()));
+        InUse read = read(Tls.pem(both, both, directory.resolve("ca.pem")));
+        assertThat(read.credentials().chain()).containsExactly(signed.certificate());
+    }
+
+    @Test
+    void a_file_of_another_kind_is_named_with_what_it_holds() throws GeneralSecurityException, IOException {
+        Tls tls = signed.files(directory, authority);
+        Path file = directory.resolve("cert.pem");
+        fails(Tls.keyStore(file, "secret"), "cert.pem is no key store but a PEM file");
+        Files.write(file, Base64.getEncoder().encode(Files.readAllBytes(file)));
+        fails(tls, "cert.pem has no certificate", "base64 -d");
+        write("cert.pem", Authority.pem("CERTIFICATE REQUEST", new byte[100]));
+        fails(tls, "cert.pem has no certificate: it holds only CERTIFICATE REQUEST");
+        write("cert.pem", Authority.pem("TRUSTED CERTIFICATE", new byte[100]));
+        fails(tls, "cert.pem has no certificate", "openssl x509 -in");
+        for (String type : List.of("PKCS12", "JKS")) {
+            Files.write(
+                    file,
+                    Files.readAllBytes(
+                            keyStore(type, "secret", "secret", true).files().certificateFile()));
+            fails(tls, "cert.pem has no certificate: it is a key store");
+        }
+    }
+
+    @Test
     void a_file_that_is_half_written_or_another_one_is_named() throws IOException {
         Tls tls = signed.files(directory, authority);
         String certificate = Files.readString(directory.resolve("cert.pem"));
@@ -144,7 +267,7 @@ class TlsFilesTest {
     void a_key_must_belong_to_its_certificate() throws IOException {
         Tls tls = signed.files(directory, authority);
         write("key.pem", Authority.pem("PRIVATE KEY", authority.sign(NODE).key().getEncoded()));
-        fails(tls, "the key does not belong to the certificate of CN=of " + NODE);
+        fails(tls, "the key does not belong to the certificate of CN=of " + NODE, "cert.pem", "key.pem");
         write(
                 "key.pem",
                 Authority.pem(
@@ -154,7 +277,7 @@ class TlsFilesTest {
 
     @Test
     void a_certificate_must_name_somebody_in_one_cluster() throws IOException {
-        fails(authority.sign().files(directory, authority), "names no node and no client", "there are none");
+        fails(authority.sign().files(directory, authority), "cert.pem names no node and no client", "there are none");
         fails(
                 authority.sign("multipaxos://orders/node/one", "https://db1").files(directory, authority),
                 "names no node and no client",

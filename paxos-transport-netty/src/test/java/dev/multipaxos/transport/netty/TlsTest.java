@@ -2,15 +2,18 @@ package dev.multipaxos.transport.netty;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import ch.qos.logback.classic.Level;
 import dev.multipaxos.Codec;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.wire.Hello;
 import dev.multipaxos.wire.HelloCodec;
+import io.netty.handler.ssl.OpenSsl;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
@@ -29,6 +32,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** The table in {@code docs/guide/tls.md}: what both sides say when a connection does not come about. */
 @Timeout(60)
@@ -83,6 +88,55 @@ class TlsTest extends LeakChecked {
             two.await("the frame", () -> two.texts("peer", 1).contains("to two"));
             one.await("the frame", () -> one.texts("peer", 2).contains("to one"));
         }
+    }
+
+    /** Node 2 has a P-256 key, so it must also accept a kind of key that it does not have itself. */
+    @ParameterizedTest
+    @CsvSource({"Ed25519, 255", "EC, 521"})
+    void nodes_with_keys_that_boringssl_rejects_connect_although_tcnative_is_present(String algorithm, int bits)
+            throws IOException {
+        assumeTrue(OpenSsl.isAvailable(), "netty-tcnative cannot be loaded here");
+        Instant until = Instant.now().plus(Authority.LONG);
+        Tls tls = files(authority.sign(Authority.keys(algorithm, bits), until, "multipaxos://orders/node/1"));
+        try (FakeNode one = started(1, tls);
+                FakeNode two = started(2, node(2))) {
+            one.connectTo(two);
+            two.connectTo(one);
+        }
+    }
+
+    @Test
+    void nodes_with_unordered_bundles_and_an_underscore_in_the_cluster_name_connect() throws IOException {
+        Authority upper = authority.intermediate("upper");
+        Authority lower = upper.intermediate("lower");
+        Authority.Signed leaf = lower.sign("multipaxos://my_orders/node/1");
+        Tls tls = leaf.files(directory, authority);
+        Files.writeString(
+                directory.resolve("cert.pem"),
+                Authority.pem(authority.certificate)
+                        + Authority.pem(upper.certificate)
+                        + Authority.pem(leaf.certificate())
+                        + Authority.pem(lower.certificate));
+        try (FakeNode one = started(1, tls);
+                FakeNode two = started(2, files(authority.sign("multipaxos://my_orders/node/2")))) {
+            one.connectTo(two);
+            two.connectTo(one);
+        }
+    }
+
+    @Test
+    void names_in_a_peers_certificate_cannot_forge_log_lines_in_either_direction() throws IOException {
+        String forged = "x\r\nERROR \u001b[31m\u009b\u2028\u202e";
+        Tls tls = files(new Authority("issuer " + forged).signAs("subject " + forged, "multipaxos://orders/node/1"));
+        try (FakeNode one = started(1, tls);
+                FakeNode two = started(2, node(2))) {
+            refuses(one, two, "It must know the authority", "was not admitted: this side refuses TLS");
+            two.transport.connect(1, one.address());
+            awaitLogged(two, "connection to node 1: " + one.address() + ": this side refuses TLS");
+        }
+        assertThat(logged(Level.WARN, "subject x??ERROR ?[31m???")).isTrue();
+        assertThat(LOG)
+                .allSatisfy(line -> assertThat(line.getFormattedMessage()).matches("[ -~]*"));
     }
 
     @Test

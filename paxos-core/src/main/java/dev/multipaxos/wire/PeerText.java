@@ -1,0 +1,27 @@
+package dev.multipaxos.wire;
+
+/** Makes text from peers and clients safe for logs, exceptions and terminals. Stateless; any thread. */
+public final class PeerText {
+
+    private PeerText() {}
+
+    /**
+     * Replaces every character that could start a new log line or control a terminal.
+     *
+     * @param text any text
+     * @return the text with {@code ?} in place of those characters
+     */
+    public static String oneLine(String text) {
+        StringBuilder line = new StringBuilder(text.length());
+        text.codePoints().forEach(character -> line.appendCodePoint(isUnprintable(character) ? '?' : character));
+        return line.toString();
+    }
+
+    /** Format characters include the right-to-left override, which reverses the rest of a line. */
+    private static boolean isUnprintable(int character) {
+        return switch (Character.getType(character)) {
+            case Character.CONTROL, Character.FORMAT, Character.LINE_SEPARATOR, Character.PARAGRAPH_SEPARATOR -> true;
+            default -> false;
+        };
+    }
+}
