@@ -1,6 +1,8 @@
 package dev.multipaxos.live;
 
-import java.net.URI;
+import java.io.UncheckedIOException;
+import java.net.InetSocketAddress;
+import java.net.UnknownHostException;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
@@ -8,6 +10,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 
 /** Asks the pages of other members what these say of themselves. */
@@ -36,6 +39,7 @@ final class OtherPages {
     }
 
     private final List<Place> pages;
+    private final Map<Place, CompletableFuture<Place>> lookups = new ConcurrentHashMap<>(); // the last of each page
     private final HttpClient client = HttpClient.newBuilder()
             .version(HttpClient.Version.HTTP_1_1)
             .connectTimeout(PATIENCE)
@@ -50,10 +54,11 @@ final class OtherPages {
     }
 
     private CompletableFuture<Said> ask(Place page) {
-        HttpRequest request = HttpRequest.newBuilder(URI.create("http://" + page + "/member"))
-                .timeout(PATIENCE)
-                .build();
-        return client.sendAsync(request, HttpResponse.BodyHandlers.ofString())
+        return locate(page)
+                .thenApply(place -> HttpRequest.newBuilder(place.uri("/member"))
+                        .timeout(PATIENCE)
+                        .build())
+                .thenCompose(request -> client.sendAsync(request, HttpResponse.BodyHandlers.ofString()))
                 .thenApply(reply -> reply.statusCode() == 200
                         ? new Said(page.toString(), reply.body(), "")
                         : new Said(page.toString(), "", "it answers with status " + reply.statusCode()))
@@ -62,5 +67,31 @@ final class OtherPages {
                         PATIENCE.toMillis(),
                         TimeUnit.MILLISECONDS)
                 .exceptionally(failure -> new Said(page.toString(), "", "it cannot be reached"));
+    }
+
+    /** Replaces a name that the HTTP client refuses by its current address. A slow lookup delays no other page. */
+    private CompletableFuture<Place> locate(Place page) {
+        if (page.fitsUri()) {
+            return CompletableFuture.completedFuture(page);
+        }
+        return lookups.compute(
+                page,
+                (same, last) -> last != null && !last.isDone()
+                        ? last
+                        : CompletableFuture.supplyAsync(() -> lookUp(page), OtherPages::runOnNewThread));
+    }
+
+    private static Place lookUp(Place page) {
+        InetSocketAddress address = page.resolve();
+        if (address.isUnresolved()) {
+            throw new UncheckedIOException(new UnknownHostException(page.host()));
+        }
+        return page.at(address.getAddress());
+    }
+
+    private static void runOnNewThread(Runnable lookup) {
+        Thread thread = new Thread(lookup, "paxos-live-resolver");
+        thread.setDaemon(true);
+        thread.start();
     }
 }

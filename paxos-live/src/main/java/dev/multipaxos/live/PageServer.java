@@ -53,7 +53,7 @@ final class PageServer implements AutoCloseable {
         this.pages = pages;
         this.listening = new ServerSocket();
         try {
-            InetSocketAddress address = place.toListenOn();
+            InetSocketAddress address = place.resolve();
             if (address.isUnresolved()) {
                 throw new IOException("the name " + place.host() + " is not known");
             }
@@ -93,7 +93,8 @@ final class PageServer implements AutoCloseable {
     }
 
     URI address() {
-        return URI.create("http://" + new Place(host, port()) + "/");
+        Place named = new Place(host, port());
+        return (named.fitsUri() ? named : named.at(listening.getInetAddress())).uri("/");
     }
 
     private int port() {
@@ -186,11 +187,12 @@ final class PageServer implements AutoCloseable {
         if (!request[0].equals("GET")) {
             return Reply.text(405, "This page can only be looked at: GET.");
         }
+        String path = request[1].split("\\?", 2)[0];
         try {
-            Reply found = pages.apply(request[1].replaceFirst("\\?.*", ""));
+            Reply found = pages.apply(path);
             return found != null ? found : Reply.text(404, "There is nothing here; the page is at /.");
         } catch (RuntimeException e) {
-            LOG.warn("{} cannot be shown", request[1], e);
+            LOG.warn("{} cannot be shown", path, e); // one of this page's own paths, without the client's query
             return Reply.text(500, "This cannot be shown; the log says why.");
         }
     }

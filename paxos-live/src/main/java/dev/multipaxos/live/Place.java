@@ -2,6 +2,8 @@ package dev.multipaxos.live;
 
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.URI;
+import java.net.URISyntaxException;
 import java.util.Locale;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -39,11 +41,34 @@ record Place(String host, int port) {
         return isLoopback(host);
     }
 
-    /** The address to listen on; {@code localhost} is one address, whatever the machine's tables say. */
-    InetSocketAddress toListenOn() {
-        return host.equalsIgnoreCase("localhost")
+    /** Looks the host up, which may block. As in browsers, {@code localhost} and names under it are the loopback. */
+    InetSocketAddress resolve() {
+        return ("." + host).toLowerCase(Locale.ROOT).endsWith(".localhost")
                 ? new InetSocketAddress(InetAddress.getLoopbackAddress(), port)
                 : new InetSocketAddress(host, port);
+    }
+
+    /** {@return the same port at an IP address} */
+    Place at(InetAddress address) {
+        return new Place(address.getHostAddress(), port);
+    }
+
+    /**
+     * Returns whether {@link URI} accepts the host. It rejects some names that DNS and Docker Compose allow, such as
+     * {@code orders_db_1}; its host is then null, and Java's HTTP client refuses it.
+     */
+    boolean fitsUri() {
+        try {
+            URI uri = new URI("http://" + this);
+            return uri.getHost() != null && uri.getUserInfo() == null && uri.getPort() == port;
+        } catch (URISyntaxException e) {
+            return false;
+        }
+    }
+
+    /** {@return the URI of a path at this place} Requires {@link #fitsUri}. */
+    URI uri(String path) {
+        return URI.create("http://" + this + path);
     }
 
     @Override

@@ -118,6 +118,24 @@ class LivePageTest {
     }
 
     @Test
+    void a_host_name_with_an_underscore_works_for_the_own_page_and_for_others() {
+        try (Trio trio = new Trio();
+                LivePage member = LivePage.of(trio.nodes.get(1), "orders_db_2.localhost:0")) {
+            assertThat(json(member.address(), "/member").get("node").asInt()).isEqualTo(2);
+            String name = "orders_db_2.localhost:" + member.address().getPort();
+            try (LivePage watcher = LivePage.ofMembers("0", name)) {
+                assertThat(json(watcher.address(), "/cluster").findValuesAsText("page"))
+                        .containsExactly(name);
+                Trio.await(() -> json(watcher.address(), "/cluster")
+                        .get(0)
+                        .get("said")
+                        .asText()
+                        .contains("\"node\":2"));
+            }
+        }
+    }
+
+    @Test
     void an_election_is_told_by_those_who_live() {
         try (Trio trio = new Trio()) {
             PaxosNode<Long, Long> before = trio.leader();
