@@ -6,11 +6,14 @@ import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -28,14 +31,57 @@ final class Chrony implements IntervalClock {
     /** The bound grows by one nanosecond in so many, which is 200 µs a second. */
     private static final int DRIFT = 5_000;
 
+    /** The reference id of local mode, in which chronyd has no source but reports "Normal" and an error of zero. */
+    private static final String LOCAL_MODE = "7F7F0101";
+
+    private static final Duration SECOND = Duration.ofSeconds(1);
+
+    /** Covers the second before midnight that a leap may delete, and a clock that is off by {@link #BOUND_MAX}. */
+    private static final Duration LEAP_MARGIN = Duration.ofSeconds(4);
+
     // These are the columns of the report.
+    private static final int REFERENCE_ID = 0;
     private static final int OFFSET = 4;
     private static final int ROOT_DELAY = 10;
     private static final int ROOT_DISPERSION = 11;
     private static final int LEAP_STATUS = 13;
 
-    /** The bound when chrony was asked, and both clocks then. */
-    private record Report(long boundNanos, Instant wall, long nanos) {}
+    /** The bound when chrony was asked, both clocks then, and the leap second that was announced. */
+    private record Report(
+            long boundNanos,
+            Instant wall,
+            long nanos,
+            @Nullable Leap leap) {}
+
+    /**
+     * A leap second. Hosts apply it at slightly different moments, by a step or by slewing, so around it the interval
+     * must contain the time both with and without it.
+     *
+     * @param midnight the end of the UTC day
+     * @param step how the clock moves: back for an inserted second, forward for a deleted one
+     */
+    private record Leap(Instant midnight, Duration step) {
+
+        /** A report from the first seconds of a day still refers to the midnight that has just passed. */
+        static Leap announcedAt(Instant wall, Duration step) {
+            return new Leap(wall.minus(LEAP_MARGIN).truncatedTo(ChronoUnit.DAYS).plus(1, ChronoUnit.DAYS), step);
+        }
+
+        boolean mayHaveBegun(Instant wall) {
+            return !wall.isBefore(midnight.minus(LEAP_MARGIN));
+        }
+
+        /** {@return whether a clock that shows this time may be in the repeated second, or before it} */
+        boolean mayBeInProgress(Instant wall) {
+            return mayHaveBegun(wall) && wall.isBefore(midnight);
+        }
+
+        /** {@return the error of a clock that has been stepped by an amount, which may be this leap} */
+        Duration error(Duration stepped) {
+            return Collections.max(
+                    List.of(SECOND, stepped.abs(), stepped.minus(step).abs()));
+        }
+    }
 
     private final List<String> command;
     private final Supplier<Instant> wall;
@@ -49,7 +95,7 @@ final class Chrony implements IntervalClock {
         this.command = command;
         this.wall = wall;
         this.monotonic = monotonic;
-        this.report = ask();
+        this.report = ask(null);
         this.askedNanos = report.nanos();
     }
 
@@ -66,8 +112,10 @@ final class Chrony implements IntervalClock {
         }
         // The two clocks part when the time is set or the machine sleeps, and then either may be the right one.
         long passed = nanos - last.nanos();
-        Duration step = Duration.between(last.wall(), now).minusNanos(passed).abs();
-        Duration bound = step.plusNanos(last.boundNanos() + passed / DRIFT);
+        Duration stepped = Duration.between(last.wall(), now).minusNanos(passed);
+        Leap leap = last.leap();
+        Duration error = leap != null && leap.mayHaveBegun(now) ? leap.error(stepped) : stepped.abs();
+        Duration bound = error.plusNanos(last.boundNanos() + passed / DRIFT);
         if (bound.compareTo(BOUND_MAX) > 0) {
             throw new RangesException.WrongClock("the clock may be off by " + bound.toMillis() + " ms, and at most "
                     + BOUND_MAX.toMillis() + " ms will do: "
@@ -78,7 +126,7 @@ final class Chrony implements IntervalClock {
 
     private void renew() {
         try {
-            report = ask();
+            report = ask(report.leap());
             trouble = "";
         } catch (RangesException.WrongClock e) {
             if (trouble.isEmpty()) {
@@ -90,10 +138,26 @@ final class Chrony implements IntervalClock {
         }
     }
 
-    private Report ask() {
+    private Report ask(@Nullable Leap announced) {
         Instant before = wall.get();
         long nanos = monotonic.getAsLong();
-        return new Report(boundNanos(run()), before, nanos);
+        String line = run();
+        String[] columns = line.split(",", -1);
+        if (columns.length <= LEAP_STATUS) {
+            throw wrong("says \"" + line + "\". Start chronyd");
+        } else if (columns[REFERENCE_ID].equals(LOCAL_MODE)) {
+            throw wrong("says that chronyd is in local mode (reference id " + LOCAL_MODE
+                    + "), so the clock is not synchronised. Give chronyd a reachable time source");
+        }
+        Leap leap = switch (columns[LEAP_STATUS]) {
+            case "Normal" -> announced != null && announced.mayBeInProgress(before) ? announced : null;
+            case "Insert second" -> Leap.announcedAt(before, SECOND.negated());
+            case "Delete second" -> Leap.announcedAt(before, SECOND);
+            default ->
+                throw wrong(
+                        "says that the leap status is \"" + columns[LEAP_STATUS] + "\". Wait with chronyc waitsync");
+        };
+        return new Report(boundNanos(line, columns), before, nanos, leap);
     }
 
     private String run() {
@@ -117,13 +181,7 @@ final class Chrony implements IntervalClock {
     }
 
     /** The error is at most the offset, the root dispersion and half of the root delay, as chronyc's manual says. */
-    private long boundNanos(String line) {
-        String[] columns = line.split(",", -1);
-        if (columns.length <= LEAP_STATUS) {
-            throw wrong("says \"" + line + "\". Start chronyd");
-        } else if (!columns[LEAP_STATUS].equals("Normal")) {
-            throw wrong("says that the leap status is \"" + columns[LEAP_STATUS] + "\". Wait with chronyc waitsync");
-        }
+    private long boundNanos(String line, String[] columns) {
         try {
             double seconds = Math.abs(Double.parseDouble(columns[OFFSET]))
                     + Double.parseDouble(columns[ROOT_DISPERSION])

@@ -85,10 +85,12 @@ public interface IntervalClock {
 
     /**
      * Takes the bound from chrony, by running {@code chronyc -c tracking} now, and then once a second while a server or
-     * client has it. In between the bound grows by 200 µs a second; above 2 s the clock cannot tell the time.
+     * client has it. In between the bound grows by 200 µs a second; above 2 s the clock cannot tell the time. For a few
+     * seconds around a leap second the bound is one second wider.
      *
      * @return the clock
-     * @throws RangesException.WrongClock if chronyc cannot be run, or says that the clock is not synchronised
+     * @throws RangesException.WrongClock if chronyc cannot be run, or says that the clock is not synchronised, which
+     *     includes chrony's {@code local} mode
      */
     static IntervalClock chrony() {
         return new Chrony(List.of("chronyc", "-c", "tracking"), Instant::now, System::nanoTime);

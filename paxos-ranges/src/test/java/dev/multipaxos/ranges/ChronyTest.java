@@ -13,6 +13,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.DisabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** The bound that is made of chrony's report. {@code cat} stands in for {@code chronyc}. */
 @DisabledOnOs(OS.WINDOWS)
@@ -63,6 +65,49 @@ class ChronyTest {
             nanos = later;
             return told(clock).isEmpty();
         });
+    }
+
+    @Test
+    void a_chrony_in_local_mode_is_not_synchronised() {
+        // This is the output of chrony 4.3 with "local stratum 8" and no source.
+        String local = "7F7F0101,,8,1798272568.906325645,0.000000000,0.000000000,0.000000000,0.000,0.000,0.000,"
+                + "0.000000000,0.000000000,0.0,Normal\n";
+        assertThatThrownBy(() -> chrony(local))
+                .isInstanceOf(RangesException.WrongClock.class)
+                .hasMessageContainingAll("local mode", "7F7F0101", "time source");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"Insert second, -1", "Delete second, 1"})
+    void a_leap_second_widens_the_bound_by_one_second_only_around_midnight(String status, int leap) throws IOException {
+        step = Duration.ofHours(12);
+        assertThat(bound(chrony(REPORT.replace("Normal", status))).toMillis()).isEqualTo(3);
+
+        step = Duration.ofDays(1).minusMillis(1_500);
+        Chrony clock = chrony(REPORT.replace("Normal", status));
+        assertThat(bound(clock).toMillis()).isEqualTo(1_003);
+        step = step.plusSeconds(leap);
+        assertThat(bound(clock).toMillis())
+                .as("the step is the leap, and counts once")
+                .isEqualTo(1_003);
+
+        Files.writeString(directory.resolve("report"), REPORT);
+        Servers.await("the usual bound", () -> {
+            long later = nanos + 1_000_000_000;
+            nanos = later;
+            return told(clock).isEmpty() && bound(clock).toMillis() < 1_000;
+        });
+    }
+
+    @Test
+    void a_normal_report_in_the_repeated_second_keeps_the_wider_bound() throws IOException {
+        step = Duration.ofDays(1).minusMillis(500);
+        Chrony clock = chrony(REPORT.replace("Normal", "Insert second"));
+        Files.writeString(directory.resolve("report"), REPORT.replace("-0.001000000", "-0.101000000"));
+        step = step.minusSeconds(1);
+        nanos = 1_000_000_000;
+        Servers.await("the next report", () -> bound(clock).toMillis() != 1_003);
+        assertThat(bound(clock).toMillis()).isEqualTo(1_103);
     }
 
     private static String told(Chrony clock) {
