@@ -276,6 +276,7 @@ final class EventLoop implements Job {
         parts.forwarder().flush(leadership.leader(), nowNanos);
         parts.reads().ask(driver, mayAskMembers, nowNanos);
         if (intake.isBehind()) {
+            parts.batcher().blocked(nowNanos);
             return false;
         }
         boolean raised = leadership.isLeading() && replica.openSlots() > 0 && levels.raise();

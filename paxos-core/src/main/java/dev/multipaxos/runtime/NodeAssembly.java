@@ -17,6 +17,7 @@ import dev.multipaxos.runtime.calls.ProposeCall;
 import dev.multipaxos.runtime.copies.Copies;
 import dev.multipaxos.runtime.copies.Program;
 import dev.multipaxos.runtime.execution.Applier;
+import dev.multipaxos.runtime.execution.ExecutedSessions;
 import dev.multipaxos.runtime.execution.Execution;
 import dev.multipaxos.runtime.execution.Intervals;
 import dev.multipaxos.runtime.execution.SlotExecution;
@@ -35,6 +36,7 @@ import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.runtime.loop.NodeSettings;
 import dev.multipaxos.runtime.loop.NodeThread;
 import dev.multipaxos.runtime.loop.Room;
+import dev.multipaxos.runtime.loop.SessionGrace;
 import dev.multipaxos.runtime.loop.StampClock;
 import dev.multipaxos.runtime.loop.TimeSource;
 import dev.multipaxos.runtime.peer.AddressBook;
@@ -262,7 +264,7 @@ final class NodeAssembly {
     }
 
     private LoopParts parts(Recovered recovered, Wiring wiring) {
-        Batcher batcher = batcher();
+        Batcher batcher = batcher(wiring);
         return new LoopParts(
                 driver,
                 mailbox,
@@ -326,7 +328,7 @@ final class NodeAssembly {
                 time.nanoTime());
     }
 
-    private Batcher batcher() {
+    private Batcher batcher(Wiring wiring) {
         StampClock clock = new StampClock(
                 time::currentTimeMillis,
                 hosting == null ? () -> time.nanoTime() / 1_000_000 : hosting.host()::runningMillis,
@@ -336,7 +338,12 @@ final class NodeAssembly {
         if (hosting != null) {
             clock.readRarely();
         }
-        return new Batcher(batchBytes, room, clock);
+        SessionGrace grace = new SessionGrace(
+                clock,
+                new ExecutedSessions(execution, apply, mailbox),
+                wiring.sessions().timeoutMillis(),
+                Math.max(batchBytes, identity.valueBytes(execution.levels().now())));
+        return new Batcher(batchBytes, room, clock, grace);
     }
 
     private ClientService clients(Batcher batcher) {

@@ -7,6 +7,7 @@ import dev.multipaxos.core.Value;
 import dev.multipaxos.runtime.loop.Driver;
 import dev.multipaxos.runtime.loop.Renewal;
 import dev.multipaxos.runtime.loop.Room;
+import dev.multipaxos.runtime.loop.SessionGrace;
 import dev.multipaxos.runtime.loop.StampClock;
 import dev.multipaxos.wire.Command;
 import dev.multipaxos.wire.Commands;
@@ -61,13 +62,20 @@ public final class Batcher {
     private final int batchBytes;
     private final Room room;
     private final StampClock clock;
+    private final @Nullable SessionGrace grace;
     private final ArrayDeque<Chunk> waiting = new ArrayDeque<>();
     private final List<Chunk> closing = new ArrayList<>();
     private long waitingBytes;
     private boolean isCrowded;
     private long lookedNanos; // when the clocks were read; 0, which may be in the future, before the first time
 
+    /** Creates a batcher for a log without sessions, which needs no grace after an outage. */
     public Batcher(int batchBytes, Room room, StampClock clock) {
+        this(batchBytes, room, clock, null);
+    }
+
+    public Batcher(int batchBytes, Room room, StampClock clock, @Nullable SessionGrace grace) {
+        this.grace = grace;
         this.batchBytes = batchBytes;
         this.room = room;
         this.clock = clock;
@@ -104,6 +112,27 @@ public final class Batcher {
     public boolean propose(Driver driver, long nowNanos) {
         Replica replica = driver.replica();
         lookAtClock(replica, nowNanos);
+        if (grace == null || !replica.isLeader()) {
+            return proposeWaiting(driver, nowNanos);
+        }
+        long slotIn = replica.slotIn();
+        boolean hasWork = !waiting.isEmpty() || clock.renewal().hasCommands() || clock.isTimerDue();
+        if (grace.advance(driver, hasWork, nowNanos)) {
+            proposeWaiting(driver, nowNanos);
+        }
+        grace.proposed(replica, nowNanos);
+        return replica.slotIn() != slotIn;
+    }
+
+    /** Records that this node proposes nothing in this turn, because its disk is full or its backlog is too large. */
+    public void blocked(long nowNanos) {
+        if (grace != null) {
+            grace.blocked(nowNanos);
+        }
+    }
+
+    private boolean proposeWaiting(Driver driver, long nowNanos) {
+        Replica replica = driver.replica();
         boolean proposed = renewSessions(driver);
         while (!waiting.isEmpty()
                 && replica.openSlots() > 0
@@ -124,7 +153,10 @@ public final class Batcher {
     /** Proposes a batch of its own, before all that waits; there must be an open slot. */
     public void proposeNow(Driver driver, Bytes batch, long nowNanos) {
         lookAtClock(driver.replica(), nowNanos);
-        driver.handle(new Input.Propose(new Value.Batch(clock.stamp(), batch)));
+        long stamp = grace == null || grace.permitsCurrentTime(driver.replica(), nowNanos)
+                ? clock.stamp()
+                : grace.heldStampMillis();
+        driver.handle(new Input.Propose(new Value.Batch(stamp, batch)));
     }
 
     private void lookAtClock(Replica replica, long nowNanos) {
@@ -219,6 +251,9 @@ public final class Batcher {
     /** Throws everything away, because this node leads no more; its own calls are here again. */
     public void clear() {
         clock.renewal().drop();
+        if (grace != null) {
+            grace.leaderChanged();
+        }
         for (Chunk chunk : waiting) {
             ProposeCall<?> call = chunk.call();
             if (call != null) {

@@ -50,6 +50,7 @@ public final class Execution<C, R> implements SlotExecution {
     private volatile long answerBytes;
     private volatile long logTimeMillis;
     private volatile long timerMillis = LogEvents.NEVER;
+    private volatile long oldestSessionUseMillis = Long.MAX_VALUE;
 
     /** For a node that is told no version, and whose members never change. */
     public Execution(StateMachine<C, R> stateMachine, Codec<C> commands, Codec<R> answers, Sessions sessions) {
@@ -147,7 +148,10 @@ public final class Execution<C, R> implements SlotExecution {
         }
         sessions.beginBatch(slot, chosen.stampMillis());
         while (command.next()) {
-            if (command.kind() != Command.Kind.OPEN) {
+            Command.Kind kind = command.kind();
+            if (kind == Command.Kind.KEEP_ALIVE && Sessions.isGraceMarker(command.acknowledgedBelow())) {
+                sessions.touchAfterOutage(command.session(), command.acknowledgedBelow());
+            } else if (kind != Command.Kind.OPEN) {
                 sessions.touch(command.session());
             }
         }
@@ -391,8 +395,9 @@ public final class Execution<C, R> implements SlotExecution {
     private void publish() {
         sessionCount = sessions.count();
         answerBytes = sessions.answerBytes();
+        oldestSessionUseMillis = sessions.oldestUseMillis();
         logTimeMillis = sessions.logTimeMillis();
-        timerMillis = events.nextMillis();
+        timerMillis = Math.min(events.nextMillis(), sessions.nextTickMillis());
     }
 
     /** {@return the time of the log, in milliseconds since 1970; any thread} */
@@ -401,8 +406,8 @@ public final class Execution<C, R> implements SlotExecution {
     }
 
     /**
-     * {@return when the state machine wants to be woken, in the log's time; {@link LogEvents#NEVER} if it does not; any
-     * thread}
+     * {@return the log time at which the state machine or the session table needs a batch; {@link LogEvents#NEVER} if
+     * neither does; any thread}
      */
     public long timerMillis() {
         return timerMillis;
@@ -416,6 +421,16 @@ public final class Execution<C, R> implements SlotExecution {
     /** {@return the ids of all open sessions; apply thread} */
     List<Long> openSessions() {
         return sessions.ids();
+    }
+
+    /** {@return {@link Sessions#renewableIds}; apply thread} */
+    List<Long> renewableSessions() {
+        return sessions.renewableIds();
+    }
+
+    /** {@return {@link Sessions#oldestUseMillis}; any thread} */
+    long oldestSessionUseMillis() {
+        return oldestSessionUseMillis;
     }
 
     /** {@return what all members can read, and this one} */

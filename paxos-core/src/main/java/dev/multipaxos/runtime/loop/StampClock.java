@@ -65,6 +65,7 @@ public final class StampClock {
     private long renewed = NEVER; // when the last renewal began; monotonic
     private Standing standing = Standing.NEAR;
     private boolean isReadRarely;
+    private long pauses;
 
     /**
      * Starts from what the wall clock says now: how long a log has stood still that nobody led, only that can tell.
@@ -127,9 +128,14 @@ public final class StampClock {
     public void look() {
         long now = monotonicMillis.getAsLong();
         // A node that slept longer has heard no client meanwhile.
-        long passed = isReadRarely ? now - looked : Math.min(now - looked, NEAR_MILLIS);
+        long elapsed = now - looked;
+        long passed = isReadRarely ? elapsed : Math.min(elapsed, NEAR_MILLIS);
         looked = now;
+        long wallBefore = wall;
         wall = wallMillis.getAsLong();
+        if (passed < elapsed || wall - wallBefore - passed > NEAR_MILLIS) {
+            pauses++;
+        }
         time += passed;
         uncorrected += passed;
         if (uncorrected >= CORRECT_MILLIS) {
@@ -187,7 +193,13 @@ public final class StampClock {
         return stamped;
     }
 
-    private long now() {
+    /** {@return how often the clocks have shown that the process was paused or the machine was suspended} */
+    long pauses() {
+        return pauses;
+    }
+
+    /** {@return the stamp that a batch would get now} */
+    long now() {
         return Math.max(time, Math.min(wall, time + NEAR_MILLIS));
     }
 

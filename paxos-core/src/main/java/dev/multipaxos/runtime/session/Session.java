@@ -13,6 +13,15 @@ final class Session {
     long lastUseMillis;
     long place;
 
+    /**
+     * How often a leader has renewed the session after an outage since its client last used it. Not replicated: it only
+     * guides what this member proposes as a leader.
+     */
+    int graces;
+
+    /** For how long the client was silent before those renewals while the cluster was available. Not replicated. */
+    long silentMillis;
+
     /** Its neighbours in {@link SessionsByUse}. */
     @Nullable
     Session older;

@@ -44,6 +44,12 @@ public final class Sessions {
     /** A slot's sessions are numbered from its first id; more than these do not fit into a batch. */
     private static final int OPENED_PER_SLOT_BITS = 20;
 
+    /** Set in {@code acknowledgedBelow} of a keep-alive that a leader proposes after an outage. No sequence gets this far. */
+    private static final long GRACE_BIT = 1L << 62;
+
+    /** How often log time advances while {@link #nextTickMillis} asks for it. */
+    private static final long TICK_MILLIS = 2_000;
+
     private final long timeoutMillis;
     private final int window;
     private final int sessionsMax;
@@ -53,6 +59,7 @@ public final class Sessions {
     private long slot;
     private int openedInSlot;
     private long answerBytes; // of all sessions
+    private int suspects; // sessions with more than one grace
     private @Nullable SessionEntries changes; // null: nobody wants to know
     private final Map<Long, Session> changed = new LinkedHashMap<>(); // since they were last taken
     private long lastPlace; // in the order of last use
@@ -82,7 +89,64 @@ public final class Sessions {
         Session found = use(session);
         if (found != null) {
             found.lastUseMillis = logTimeMillis;
+            forgetGraces(found);
         }
+    }
+
+    /** {@return {@code acknowledgedBelow} for the keep-alives that follow an outage which began at this log time} */
+    public static long graceMarker(long outageBeginMillis) {
+        return GRACE_BIT | outageBeginMillis;
+    }
+
+    /** {@return whether a keep-alive with this {@code acknowledgedBelow} comes from {@link #graceMarker}} */
+    public static boolean isGraceMarker(long acknowledgedBelow) {
+        return acknowledgedBelow >= GRACE_BIT;
+    }
+
+    /** Changes the replicated state exactly as {@link #touch} does, and records that the client is still silent. */
+    public void touchAfterOutage(long session, long marker) {
+        Session found = use(session);
+        if (found != null) {
+            found.silentMillis += Math.max(0, Math.min(marker - GRACE_BIT, logTimeMillis) - found.lastUseMillis);
+            found.lastUseMillis = logTimeMillis;
+            if (++found.graces == 2) {
+                suspects++;
+            }
+        }
+    }
+
+    private void forgetGraces(Session session) {
+        if (session.graces > 1) {
+            suspects--;
+        }
+        session.graces = 0;
+        session.silentMillis = 0;
+    }
+
+    /**
+     * {@return the sessions that a leader renews after an outage, the longest idle first} A session is left out once
+     * its client has been silent for a timeout of available time, so that repeated outages cannot keep it open.
+     */
+    public List<Long> renewableIds() {
+        return byLastUse.stream()
+                .filter(session -> session.silentMillis + (logTimeMillis - session.lastUseMillis) <= timeoutMillis)
+                .map(session -> session.id)
+                .toList();
+    }
+
+    /**
+     * {@return the log time at which the leader should propose a batch even if it has no command; {@link
+     * Long#MAX_VALUE} if never} Only batches show that the cluster was available between two outages. They are needed
+     * while a client has stayed silent through more than one outage.
+     */
+    public long nextTickMillis() {
+        return suspects == 0 ? Long.MAX_VALUE : logTimeMillis + TICK_MILLIS;
+    }
+
+    /** {@return the log time at which the longest idle session was used; {@link Long#MAX_VALUE} if there is none} */
+    public long oldestUseMillis() {
+        Session eldest = byLastUse.eldest();
+        return eldest == null ? Long.MAX_VALUE : eldest.lastUseMillis;
     }
 
     /** Ends the sessions that were not used for the time-out, up to this batch's log time. */
@@ -134,6 +198,7 @@ public final class Sessions {
     private void remove(Session session) {
         byLastUse.remove(session);
         ended.add(session.id);
+        forgetGraces(session);
         answerBytes -= session.bytes;
         if (changes != null) {
             changed.remove(session.id);
@@ -267,6 +332,7 @@ public final class Sessions {
                 throw new WireException("session " + part.id() + " comes twice", null);
             }
         }
+        suspects = 0;
         byLastUse.clear();
         read.values().forEach(byLastUse::add);
         logTimeMillis = header.logTimeMillis();
@@ -336,6 +402,7 @@ public final class Sessions {
      */
     public void restore(List<DurableStateMachine.Entry> entries) throws WireException {
         SessionEntries.Table table = SessionEntries.read(entries);
+        suspects = 0;
         byLastUse.clear();
         logTimeMillis = table.logTimeMillis();
         for (SessionEntries.Stored stored : table.byLastUse()) {

@@ -79,6 +79,8 @@ final class Lasting {
             runtime.calls.ProposalOutcomes answeredUpTo slot
             runtime.journal.DiskPace *
             runtime.loop.StampClock *
+            runtime.loop.OutageDetector *
+            runtime.loop.SessionGrace outageEndNanos pending
             runtime.snapshot.Throttle room
             # who the others are, and what they said of themselves
             core.Configuration sets

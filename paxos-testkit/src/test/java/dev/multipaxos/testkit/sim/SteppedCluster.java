@@ -80,13 +80,14 @@ final class SteppedCluster {
         private final List<Runnable> unflushed = new ArrayList<>();
         private @Nullable Receiver receiver;
         private long questions;
+        private boolean paused;
         private @Nullable StorageRefused failure;
 
         Member(int id, SimulatedDisk disk, Sum machine, int version) throws Exception {
             this.id = id;
             this.disk = disk;
             this.machine = machine;
-            SplittableRandom random = new SplittableRandom(id);
+            SplittableRandom random = new SplittableRandom(id + SIZE * restarts); // names of new files differ
             node = SteppedNode.start(
                     new NodeSettings<>(
                             id,
@@ -138,6 +139,9 @@ final class SteppedCluster {
 
         /** Time has passed. */
         private void tick() throws Exception {
+            if (paused) {
+                return;
+            }
             dial();
             whileItRuns(() -> {
                 node.turn();
@@ -150,7 +154,7 @@ final class SteppedCluster {
 
         /** Does all that it can do now. {@return whether there was anything} */
         private boolean work() throws Exception {
-            return whileItRuns(this::workOff);
+            return !paused && whileItRuns(this::workOff);
         }
 
         private boolean whileItRuns(Callable<Boolean> work) throws Exception {
@@ -205,7 +209,7 @@ final class SteppedCluster {
 
         private void dial() {
             for (int peer : wanted) {
-                if (!linked.contains(peer) && failure == null && member(peer).failure == null) {
+                if (!linked.contains(peer) && failure == null && member(peer).failure == null && !member(peer).paused) {
                     Member other = member(peer);
                     Verdict theirs = other.receiver()
                             .onHello(0, "member " + id, receiver().hello(peer));
@@ -277,6 +281,7 @@ final class SteppedCluster {
     private final List<String> differences = new ArrayList<>();
     private final ArrayDeque<Runnable> arriving = new ArrayDeque<>();
     private long ticks;
+    private long restarts;
 
     private final TimeSource clock = new TimeSource() {
         @Override
@@ -320,9 +325,25 @@ final class SteppedCluster {
     /** A member is killed, and comes back with another version of the application perhaps. */
     void restart(int id, Sum machine, int version) throws Exception {
         Member before = member(id);
+        restarts++;
         before.unlink();
         before.disk.release();
         members.set(id - 1, new Member(id, before.disk, machine, version));
+    }
+
+    /** Stops a member's process while its clocks run on and its connections stay open. */
+    void pause(int id) {
+        member(id).paused = true;
+    }
+
+    void resume(int id) {
+        member(id).paused = false;
+    }
+
+    /** Kills a member. It stays down until {@link #restart}. */
+    void kill(int id) {
+        pause(id);
+        member(id).unlink();
     }
 
     /** Time passes at all members. */

@@ -1,0 +1,61 @@
+package dev.multipaxos.runtime.loop;
+
+import dev.multipaxos.core.Replica;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Detects the periods in which this leader could not get a keep-alive chosen. An outage is the time before it was
+ * elected, a pause of its process, or more than {@link StampClock#NEAR_MILLIS} in which it refused proposals or none of
+ * its proposals was chosen. Owned by the event loop.
+ */
+final class OutageDetector {
+    private static final long STALL_NANOS = TimeUnit.MILLISECONDS.toNanos(StampClock.NEAR_MILLIS);
+
+    private boolean leaderChanged = true;
+    private long pauses;
+    private long chosenUpTo;
+    private boolean waiting; // for a slot to be chosen, since waitingSinceNanos
+    private long waitingSinceNanos;
+    private boolean blocked; // without a break since blockedSinceNanos
+    private long blockedSinceNanos;
+
+    void leaderChanged() {
+        leaderChanged = true;
+        waiting = false;
+        blocked = false;
+    }
+
+    /** Records whether the leader is holding back all proposals. */
+    void blocked(boolean isBlocked, long nowNanos) {
+        if (isBlocked && !blocked) {
+            blockedSinceNanos = nowNanos;
+        }
+        blocked = isBlocked;
+    }
+
+    /** Records the state of the pipeline. Call it after proposing, too, because a hosted group may get no further turn. */
+    void track(Replica leader, long nowNanos) {
+        if (!waiting || leader.chosenUpTo() != chosenUpTo) {
+            waitingSinceNanos = nowNanos;
+        }
+        waiting = leader.slotsInFlight() > 0 || leader.openSlots() == 0;
+        chosenUpTo = leader.chosenUpTo();
+    }
+
+    /**
+     * Checks for an outage.
+     *
+     * @param pausesNow the value of {@link StampClock#pauses}
+     * @return whether an outage is in progress or has ended since the last check
+     */
+    boolean check(Replica leader, long pausesNow, long nowNanos) {
+        boolean outage = leaderChanged
+                || pausesNow != pauses
+                || (waiting && nowNanos - waitingSinceNanos > STALL_NANOS)
+                || (blocked && nowNanos - blockedSinceNanos > STALL_NANOS);
+        leaderChanged = false;
+        pauses = pausesNow;
+        track(leader, nowNanos);
+        return outage;
+    }
+}

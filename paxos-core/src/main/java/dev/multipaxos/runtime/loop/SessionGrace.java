@@ -1,0 +1,284 @@
+package dev.multipaxos.runtime.loop;
+
+import dev.multipaxos.Timing;
+import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.core.Input;
+import dev.multipaxos.core.Replica;
+import dev.multipaxos.core.Value;
+import dev.multipaxos.runtime.session.Sessions;
+import dev.multipaxos.wire.Command;
+import dev.multipaxos.wire.Commands;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+
+/**
+ * Gives sessions a full timeout after an outage of the cluster (decision 54). Before the leader proposes its first
+ * batch after an outage, it
+ *
+ * <ol>
+ *   <li>waits until all earlier slots are executed, so that it knows every session;
+ *   <li>proposes a keep-alive for each session, stamped with the time at which the outage ended;
+ *   <li>waits until these are chosen, because a later batch could otherwise be chosen without them.
+ * </ol>
+ *
+ * <p>The log gets only ordinary keep-alives, which every version executes alike. Owned by the event loop.
+ */
+public final class SessionGrace {
+    private static final Logger LOG = NodeLog.of(SessionGrace.class);
+
+    /** Clients renew at least every 25 s, so a session that has this much time left needs no help. */
+    private static final long SAFE_AGE_MILLIS = Timing.SESSION_TIMEOUT.toMillis() / 2;
+
+    /** Limits how long commands wait if the sessions need several batches. Each round covers one timeout. */
+    private static final int ROUNDS_MAX = 240;
+
+    private static final long NONE = Long.MIN_VALUE;
+
+    /** The session table, as far as this node has executed the log. */
+    public interface Table {
+        /** {@return the log time} */
+        long logTimeMillis();
+
+        /** {@return the log time at which the longest idle session was used; {@link Long#MAX_VALUE} if there is none} */
+        long oldestUseMillis();
+
+        /** Requests {@link Sessions#renewableIds}. The receiver is called later, on the event loop. */
+        void requestRenewable(Consumer<List<Long>> receiver);
+    }
+
+    /** A request for the sessions. Its result is valid only while no further slot is chosen. */
+    private static final class Request {
+        final long chosenUpTo;
+
+        @Nullable
+        List<Long> ids;
+
+        Request(long chosenUpTo) {
+            this.chosenUpTo = chosenUpTo;
+        }
+    }
+
+    /** The keep-alives for one outage. Each round renews all sessions with one stamp. */
+    private static final class Rounds {
+        final List<Long> ids;
+        final long marker;
+        final long lastStampMillis;
+        long stampMillis;
+        int proposed; // ids of the current round
+        long lastSlot;
+
+        Rounds(List<Long> ids, long marker, long firstStampMillis, long lastStampMillis) {
+            this.ids = ids;
+            this.marker = marker;
+            this.stampMillis = firstStampMillis;
+            this.lastStampMillis = lastStampMillis;
+        }
+    }
+
+    private final StampClock clock;
+    private final Table table;
+    private final long timeoutMillis;
+    private final int idsPerBatch;
+    private final OutageDetector outages = new OutageDetector();
+
+    private boolean pending; // an outage has not been made up for
+    private long outageEndNanos;
+    private @Nullable Request request;
+    private @Nullable Rounds rounds;
+    private long renewedMillis = NONE; // the stamp of the last renewal, until commands are proposed again
+    private long toleranceMillis = StampClock.NEAR_MILLIS;
+
+    /**
+     * Creates the grace logic of one node.
+     *
+     * @param timeoutMillis the session timeout
+     * @param batchBytesMax the largest batch that every member accepts
+     */
+    public SessionGrace(StampClock clock, Table table, long timeoutMillis, int batchBytesMax) {
+        this.clock = clock;
+        this.table = table;
+        this.timeoutMillis = timeoutMillis;
+        this.idsPerBatch = Math.max(1, batchBytesMax / Commands.OVERHEAD_BYTES);
+    }
+
+    /** Abandons a renewal in progress, because the leader or its ballot has changed. */
+    public void leaderChanged() {
+        outages.leaderChanged();
+        rounds = null;
+        resume();
+    }
+
+    /** Records that this node accepts no proposals for now, because its disk is full or it has too large a backlog. */
+    public void blocked(long nowNanos) {
+        outages.blocked(true, nowNanos);
+    }
+
+    /** Records that the leader has proposed something. */
+    public void proposed(Replica leader, long nowNanos) {
+        outages.track(leader, nowNanos);
+    }
+
+    /**
+     * Checks for an outage, and continues the renewal that it requires. Call it in each turn of a leader, after the
+     * clock was read. An idle leader renews nothing, because sessions expire only in a batch.
+     *
+     * @param hasWork whether the leader has something to propose
+     * @return whether the leader may propose batches with the current time
+     */
+    public boolean advance(Driver driver, boolean hasWork, long nowNanos) {
+        checkForOutage(driver.replica(), nowNanos);
+        if (rounds != null) {
+            continueRounds(driver, rounds);
+        }
+        if (rounds == null && pending && hasWork) {
+            begin(driver, nowNanos);
+        }
+        boolean mayPropose = rounds == null && !pending;
+        if (mayPropose) {
+            resume();
+        }
+        outages.blocked(!mayPropose && hasWork, nowNanos);
+        return mayPropose;
+    }
+
+    /** {@return whether a batch that cannot wait for a renewal may have the current time, or needs {@link #heldStampMillis}} */
+    public boolean permitsCurrentTime(Replica leader, long nowNanos) {
+        checkForOutage(leader, nowNanos);
+        return rounds == null
+                && (!pending
+                        || isHarmless(nowNanos)
+                        || (isCaughtUp(leader) && table.oldestUseMillis() == Long.MAX_VALUE));
+    }
+
+    /** {@return a stamp that does not advance log time, and so ends no session} */
+    public long heldStampMillis() {
+        return table.logTimeMillis();
+    }
+
+    private void checkForOutage(Replica leader, long nowNanos) {
+        if (outages.check(leader, clock.pauses(), nowNanos)) {
+            pending = true;
+            outageEndNanos = nowNanos;
+        }
+    }
+
+    private void resume() {
+        pending = false;
+        request = null;
+        renewedMillis = NONE;
+        toleranceMillis = StampClock.NEAR_MILLIS;
+    }
+
+    private void begin(Driver driver, long nowNanos) {
+        Replica replica = driver.replica();
+        if (isHarmless(nowNanos)) {
+            pending = false;
+            return;
+        }
+        if (!isCaughtUp(replica)) {
+            return;
+        }
+        List<Long> ids = table.oldestUseMillis() == Long.MAX_VALUE ? List.of() : renewable(replica.chosenUpTo());
+        if (ids == null) {
+            return;
+        }
+        pending = false;
+        if (!ids.isEmpty()) {
+            rounds = plan(ids, Math.max(outageEndMillis(nowNanos), table.logTimeMillis()));
+            continueRounds(driver, rounds);
+        }
+    }
+
+    private static boolean isCaughtUp(Replica leader) {
+        return leader.slotsInFlight() == 0 && leader.openSlots() > 0 && leader.slotOut() > leader.chosenUpTo();
+    }
+
+    private long outageEndMillis(long nowNanos) {
+        return clock.now() - TimeUnit.NANOSECONDS.toMillis(nowNanos - outageEndNanos);
+    }
+
+    /**
+     * No renewal is needed if clients have had a full timeout since the outage, or after an ordinary failover. A table
+     * that lags only makes the outage look longer.
+     */
+    private boolean isHarmless(long nowNanos) {
+        long endMillis = outageEndMillis(nowNanos);
+        if (clock.now() - endMillis > timeoutMillis) {
+            return true;
+        } else if (renewedMillis != NONE) {
+            return endMillis - renewedMillis <= toleranceMillis;
+        }
+        return endMillis - table.logTimeMillis() <= StampClock.NEAR_MILLIS
+                && table.oldestUseMillis() >= endMillis - SAFE_AGE_MILLIS;
+    }
+
+    /** {@return the sessions to renew; null until they are known} */
+    private @Nullable List<Long> renewable(long chosenUpTo) {
+        Request current = request;
+        if (current == null || current.chosenUpTo != chosenUpTo) {
+            Request fresh = new Request(chosenUpTo);
+            request = fresh;
+            table.requestRenewable(ids -> fresh.ids = ids);
+            return fresh.ids;
+        }
+        return current.ids;
+    }
+
+    /**
+     * A session does not expire in a batch that has a command of it, so a single batch can cover any outage. Several
+     * batches can advance log time only by a timeout in each round.
+     */
+    private Rounds plan(List<Long> ids, long endMillis) {
+        long beginMillis = table.logTimeMillis();
+        long marker = Sessions.graceMarker(beginMillis);
+        if (ids.size() <= idsPerBatch || endMillis - table.oldestUseMillis() <= timeoutMillis) {
+            return new Rounds(ids, marker, endMillis, endMillis);
+        } else if ((endMillis - beginMillis) / timeoutMillis < ROUNDS_MAX) {
+            // Without the marker, a leader that takes over between two rounds does not count them as silence.
+            return new Rounds(ids, 0, beginMillis, endMillis);
+        }
+        LOG.warn(
+                "after an outage of {} minutes only the {} most recently used of {} sessions are renewed, and the others"
+                        + " expire: no more fit into one batch (Limits.batchBytes, Limits.valueBytes)",
+                TimeUnit.MILLISECONDS.toMinutes(endMillis - beginMillis),
+                idsPerBatch,
+                ids.size());
+        return new Rounds(ids.subList(ids.size() - idsPerBatch, ids.size()), marker, endMillis, endMillis);
+    }
+
+    private void continueRounds(Driver driver, Rounds current) {
+        Replica replica = driver.replica();
+        if (current.proposed == current.ids.size() && replica.chosenUpTo() >= current.lastSlot) {
+            if (current.stampMillis == current.lastStampMillis) {
+                finish(current);
+                return;
+            }
+            current.stampMillis = Math.min(current.lastStampMillis, current.stampMillis + timeoutMillis);
+            current.proposed = 0;
+        }
+        while (current.proposed < current.ids.size() && replica.openSlots() > 0) {
+            int end = Math.min(current.ids.size(), current.proposed + idsPerBatch);
+            List<Command> keepAlives = current.ids.subList(current.proposed, end).stream()
+                    .map(id -> new Command(Command.Kind.KEEP_ALIVE, id, 0, current.marker, Bytes.EMPTY))
+                    .toList();
+            current.proposed = end;
+            current.lastSlot = replica.slotIn();
+            driver.handle(new Input.Propose(new Value.Batch(current.stampMillis, Commands.encode(keepAlives))));
+        }
+    }
+
+    /**
+     * A renewal that was itself delayed is repeated. The tolerance grows, so that a cluster that needs more than five
+     * seconds for every slot still gets to its commands.
+     */
+    private void finish(Rounds done) {
+        if (renewedMillis != NONE) {
+            toleranceMillis = Math.min(2 * toleranceMillis, SAFE_AGE_MILLIS);
+        }
+        renewedMillis = done.lastStampMillis;
+        rounds = null;
+    }
+}
