@@ -1,4 +1,4 @@
-package dev.multipaxos.testkit;
+package dev.multipaxos.examples.upgrade;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -29,8 +29,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * What earlier versions have shown to everybody is still there: programs written for them compile, and compiled ones run. The jars of
- * those versions are in {@code src/test/earlier}. Exhaustive switches and record patterns over types that grow are not promised.
+ * Checks that the public API of each earlier version is source and binary compatible with today's. The jars of those
+ * versions are in {@code paxos-testkit/src/test/earlier}. Exhaustive switches and record patterns over types that grow
+ * are not promised. The test is in this module because Maven builds it after all published modules.
  */
 class PublicApiTest {
 
