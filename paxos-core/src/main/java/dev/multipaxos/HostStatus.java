@@ -26,6 +26,7 @@ import org.jspecify.annotations.Nullable;
  * @param disk how much room the storage has
  * @param running false once it has stopped or was closed
  * @param failure what has stopped it; null if nothing has failed
+ * @param security its certificates and storage keys; {@link SecurityStatus#problems} has the warnings about them
  */
 public record HostStatus(
         int host,
@@ -44,4 +45,46 @@ public record HostStatus(
         int pendingCalls,
         DiskSpace disk,
         boolean running,
-        @Nullable Throwable failure) {}
+        @Nullable Throwable failure,
+        SecurityStatus security) {
+
+    /** Creates the status of a host without certificates and keys. */
+    public HostStatus(
+            int host,
+            List<Integer> hosts,
+            List<Integer> inTouch,
+            int catalogLeader,
+            int groups,
+            int leading,
+            int resting,
+            int opening,
+            int stopped,
+            int moving,
+            int leaderless,
+            Duration leaderlessFor,
+            List<String> hanging,
+            int pendingCalls,
+            DiskSpace disk,
+            boolean running,
+            @Nullable Throwable failure) {
+        this(
+                host,
+                hosts,
+                inTouch,
+                catalogLeader,
+                groups,
+                leading,
+                resting,
+                opening,
+                stopped,
+                moving,
+                leaderless,
+                leaderlessFor,
+                hanging,
+                pendingCalls,
+                disk,
+                running,
+                failure,
+                SecurityStatus.NONE);
+    }
+}

@@ -58,6 +58,14 @@ public final class NodeHealth {
             return keepsFromWork;
         }
 
+        /** {@return whether it concerns certificates or keys, so that {@link SecurityStatus#problems} reports it} */
+        public boolean isAboutSecurity() {
+            return preventsRestart()
+                    || this == CERTIFICATE_EXPIRING
+                    || this == UNENCRYPTED_FILES
+                    || this == OLD_KEY_IN_USE;
+        }
+
         /** {@return whether the node, if it were restarted now, would fail to start or to connect to the others} */
         public boolean preventsRestart() {
             return this == CERTIFICATE_INVALID || this == CERTIFICATE_UNREADABLE || this == KEY_MISSING;
@@ -88,6 +96,21 @@ public final class NodeHealth {
 
         /** {@return what to do about it, for people} */
         public String advice() {
+            return advice;
+        }
+
+        /** {@return {@link #reason}, as a JavaBeans property for libraries such as Jackson} */
+        public Reason getReason() {
+            return reason;
+        }
+
+        /** {@return {@link #what}, as a JavaBeans property} */
+        public String getWhat() {
+            return what;
+        }
+
+        /** {@return {@link #advice}, as a JavaBeans property} */
+        public String getAdvice() {
             return advice;
         }
 
@@ -125,6 +148,11 @@ public final class NodeHealth {
 
     /** {@return all that is wrong, what keeps the node from its work first; empty if nothing is} */
     public List<Problem> problems() {
+        return problems;
+    }
+
+    /** {@return {@link #problems}, as a JavaBeans property for libraries such as Jackson} */
+    public List<Problem> getProblems() {
         return problems;
     }
 

@@ -14,9 +14,9 @@ import org.jspecify.annotations.Nullable;
  * <p>It comes from {@link PaxosNode#status}. A test of an application's own makes one with {@link #builder}. There is no other way to
  * make one or a part of one, so that each may tell more in a later version without a change to any caller.
  *
- * <p>It is no record and no bean, so libraries that make JSON of these miss nearly all of it: put what you want to show into a type of your own.
+ * <p>Jackson and other libraries that read JavaBeans serialise the flat properties of {@link NodeStatusProperties}.
  */
-public final class NodeStatus extends FlatNodeStatus {
+public final class NodeStatus extends NodeStatusProperties {
 
     /** What a node is doing. */
     public enum Role {
@@ -312,16 +312,19 @@ public final class NodeStatus extends FlatNodeStatus {
     }
 
     /** {@return the node's id} */
+    @Override
     public int node() {
         return whole.node;
     }
 
     /** {@return the id of its group} */
+    @Override
     public int group() {
         return whole.group;
     }
 
     /** {@return what it is doing} */
+    @Override
     public Role role() {
         return whole.role;
     }
@@ -336,17 +339,25 @@ public final class NodeStatus extends FlatNodeStatus {
         return whole.leader;
     }
 
+    /** {@return {@link #leader}} It is declared beside {@link #isLeader}, or Jackson would serialise that instead. */
+    public int getLeader() {
+        return whole.leader;
+    }
+
     /** {@return the highest ballot that it promised} */
+    @Override
     public Ballot ballot() {
         return whole.ballot;
     }
 
     /** {@return the port that it listens on} */
+    @Override
     public int port() {
         return whole.port;
     }
 
     /** {@return why it stopped; null if it runs or was closed} */
+    @Override
     public @Nullable Throwable failure() {
         return whole.failure;
     }

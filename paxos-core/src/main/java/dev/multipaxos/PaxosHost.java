@@ -6,6 +6,7 @@ import dev.multipaxos.runtime.host.HostSettings;
 import dev.multipaxos.runtime.host.HostedGroup;
 import dev.multipaxos.runtime.loop.Joining;
 import dev.multipaxos.spi.DurableStorage;
+import dev.multipaxos.spi.EncryptionStatus;
 import dev.multipaxos.spi.Transport;
 import dev.multipaxos.wire.GroupEntry;
 import dev.multipaxos.wire.HostEntry;
@@ -176,6 +177,21 @@ public final class PaxosHost implements AutoCloseable {
     /** {@return how the host is; looks at every group and wakes none. Also works when the host has stopped} */
     public HostStatus status() {
         return runtime.status();
+    }
+
+    /**
+     * Rewrites the files of this host that are in clear text or under an old key, so that the old keys can be removed.
+     * It reloads the keys, takes snapshots, deletes the old part of the journal regardless of {@link Retention}, and
+     * copies the snapshots that remain. Commands continue meanwhile. {@code docs/guide/encryption.md} has the procedure.
+     *
+     * @param deadline how long the caller waits; at most a day counts
+     * @return the status of the storage once no such file is left. It fails with {@link PaxosException.Unavailable} if the
+     *     current key is not supplied or files remain at the deadline, with {@link PaxosException.SnapshotFailed}, or with {@link
+     *     PaxosException.NodeStopped}. It is safe to call it again
+     * @throws IllegalArgumentException if the deadline is not positive
+     */
+    public CompletableFuture<EncryptionStatus> finishKeyRotation(Duration deadline) {
+        return runtime.finishKeyRotation(deadline);
     }
 
     /**

@@ -7,6 +7,7 @@ import dev.multipaxos.runtime.execution.NoState;
 import dev.multipaxos.runtime.loop.Joining;
 import dev.multipaxos.runtime.loop.NodeSettings;
 import dev.multipaxos.spi.DurableStorage;
+import dev.multipaxos.spi.EncryptionStatus;
 import dev.multipaxos.spi.Transport;
 import java.time.Duration;
 import java.util.List;
@@ -219,6 +220,32 @@ public final class PaxosNode<C, R> implements AutoCloseable {
      */
     public CompletableFuture<Long> snapshot() {
         return runtime.snapshot();
+    }
+
+    /**
+     * Rewrites the files of this node that are in clear text or under an old key, so that the old keys can be removed.
+     * It reloads the keys, takes a snapshot, deletes the old part of the journal regardless of {@link Retention}, and
+     * copies the snapshots that remain. Commands continue meanwhile. {@code docs/guide/encryption.md} has the procedure.
+     *
+     * @param deadline how long the caller waits; at most a day counts
+     * @return the status of the storage once no such file is left. It fails with {@link PaxosException.Unavailable} if the
+     *     current key is not supplied or files remain at the deadline, with {@link PaxosException.SnapshotFailed}, or with {@link
+     *     PaxosException.NodeStopped}. It is safe to call it again
+     * @throws IllegalArgumentException if the deadline is not positive
+     */
+    public CompletableFuture<EncryptionStatus> finishKeyRotation(Duration deadline) {
+        return runtime.finishKeyRotation(deadline, () -> {});
+    }
+
+    /**
+     * Finds out whether one more member can be stopped, by asking every member for its status. It needs no leader.
+     *
+     * @param deadline how long each member has to respond before it counts as unavailable
+     * @return the result, completed on a thread for callbacks; or {@link PaxosException.NodeStopped}
+     * @throws IllegalArgumentException if the deadline is not positive
+     */
+    public CompletableFuture<StopSafety> checkStopSafety(Duration deadline) {
+        return runtime.checkStopSafety(deadline);
     }
 
     /**

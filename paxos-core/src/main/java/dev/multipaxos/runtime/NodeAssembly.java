@@ -365,7 +365,7 @@ final class NodeAssembly {
                 storage,
                 transfers::lowestNeeded,
                 slot -> driver.handle(new Input.Snapshotted(slot)));
-        return new Snapshots(
+        Snapshots made = new Snapshots(
                 node,
                 settings.retention(),
                 recovered.past(),
@@ -374,6 +374,8 @@ final class NodeAssembly {
                 journal,
                 trim,
                 event -> event.accept(settings.listener()));
+        made.watchKeys(settings.storage()::encryption);
+        return made;
     }
 
     private Raising raising() {

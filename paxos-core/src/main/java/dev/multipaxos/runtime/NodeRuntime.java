@@ -12,6 +12,7 @@ import dev.multipaxos.NodeStatus.Role;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.SecurityStatus;
 import dev.multipaxos.StateMachine;
+import dev.multipaxos.StopSafety;
 import dev.multipaxos.Watch;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.core.Configuration;
@@ -37,6 +38,7 @@ import dev.multipaxos.runtime.loop.Room;
 import dev.multipaxos.runtime.loop.TimeSource;
 import dev.multipaxos.runtime.peer.NodeIdentity;
 import dev.multipaxos.runtime.snapshot.Snapshots;
+import dev.multipaxos.spi.EncryptionStatus;
 import dev.multipaxos.spi.StorageException;
 import java.io.IOException;
 import java.time.Duration;
@@ -46,6 +48,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.SplittableRandom;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -57,6 +60,7 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -235,11 +239,55 @@ public final class NodeRuntime<C, R> {
      * @return its slot
      */
     public CompletableFuture<Long> snapshot() {
+        return snapshot(false);
+    }
+
+    private CompletableFuture<Long> snapshot(boolean finishesKeyRotation) {
         if (!room.enter(1, 0)) {
             return refused(overloaded());
         }
-        SnapshotCall call = new SnapshotCall(settings.node(), room);
+        SnapshotCall call = new SnapshotCall(settings.node(), room, finishesKeyRotation);
         return submit(call);
+    }
+
+    /**
+     * As {@link dev.multipaxos.PaxosNode#finishKeyRotation}.
+     *
+     * @param deadline how long the caller waits
+     * @param afterSnapshot trims what this node's snapshot does not cover: the other groups of a host
+     * @return the status of the storage afterwards
+     */
+    public CompletableFuture<EncryptionStatus> finishKeyRotation(Duration deadline, Runnable afterSnapshot) {
+        KeyRotation rotation = new KeyRotation(
+                settings.node(),
+                settings.storage(),
+                assembly.apply().isWitness(),
+                () -> snapshot(true).thenRun(afterSnapshot),
+                ending::get);
+        return rotation.start(threads.forCallbacks("key-rotation"), callbacks, deadline(deadline) - time.nanoTime());
+    }
+
+    /**
+     * As {@link dev.multipaxos.PaxosNode#checkStopSafety}.
+     *
+     * @param deadline how long each member has to respond
+     * @return the result
+     */
+    public CompletableFuture<StopSafety> checkStopSafety(Duration deadline) {
+        long timeoutNanos = deadline(deadline) - time.nanoTime();
+        Ending why = ending.get();
+        if (why != null) {
+            return refused(why.exception(false));
+        }
+        Map<Integer, String> others = new TreeMap<>(assembly.addresses().members());
+        others.remove(settings.node());
+        Bytes hello = JoinStart.greeting(settings.group(), assembly.identity().cluster());
+        return new StatusSurvey(settings.transport(), hello)
+                .collect(others, timeoutNanos)
+                .thenApplyAsync(
+                        responses -> StopSafety.of(Stream.concat(Stream.of(status()), responses.stream())
+                                .toList()),
+                        callbacks::execute);
     }
 
     /**

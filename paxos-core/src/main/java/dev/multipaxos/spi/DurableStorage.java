@@ -324,6 +324,34 @@ public interface DurableStorage extends AutoCloseable {
         return EncryptionStatus.NONE;
     }
 
+    /**
+     * Reads the keys again, so that {@link #encryption} reflects them when this returns. It may block, and is called
+     * after {@link #replay} by a thread that does nothing else. It does nothing unless overridden.
+     *
+     * @throws StorageException if the key for new files is not supplied; the storage keeps working
+     */
+    default void reloadKeys() throws StorageException {}
+
+    /**
+     * Continues the journal in a new file if the file in use holds data that is not under the current key, so that
+     * {@link #trim} can delete that data. It is called like {@link #append}.
+     *
+     * @return the durable position below which the journal must be trimmed to remove all such data that can be removed;
+     *     0 if there is none, as unless overridden
+     * @throws StorageException if that failed; it is final
+     */
+    default long rollJournal() throws StorageException {
+        return 0;
+    }
+
+    /**
+     * Replaces each snapshot that is not under the current key with a copy that is, and that has the same id. It may
+     * block, and is called like {@link #reloadKeys}. It does nothing unless overridden.
+     *
+     * @throws StorageException if a snapshot could not be copied; the original stays, and the storage keeps working
+     */
+    default void reencryptSnapshots() throws StorageException {}
+
     /** {@return where snapshots are kept. After {@link #open}} */
     SnapshotStore snapshots();
 

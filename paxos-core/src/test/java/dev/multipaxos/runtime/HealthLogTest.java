@@ -2,9 +2,14 @@ package dev.multipaxos.runtime;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.multipaxos.NodeHealth;
 import dev.multipaxos.NodeStatus;
 import dev.multipaxos.NodeStatusBuilder;
+import dev.multipaxos.SecurityStatus;
+import dev.multipaxos.spi.CertificateStatus;
 import dev.multipaxos.spi.DiskSpace;
+import dev.multipaxos.spi.EncryptionStatus;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -42,6 +47,19 @@ class HealthLogTest {
                 .allSatisfy(line -> assertThat(line).startsWith("node 1 does not do its work: it knows no leader"));
         status = status.leader(3);
         assertThat(pass(600)).containsExactly("node 1 does its work again");
+    }
+
+    @Test
+    void a_key_warning_is_logged_when_it_appears_and_then_once_an_hour() {
+        EncryptionStatus missing = new EncryptionStatus("a", 0, 0, List.of("a"), "key 'a' is gone");
+        List<NodeHealth.Problem> problems =
+                new SecurityStatus(CertificateStatus.NONE, missing, Instant.EPOCH).problems();
+
+        assertThat(log.warnings(problems, 1)).singleElement().asString().contains("node 1", "key 'a' is gone");
+        assertThat(log.warnings(problems, TimeUnit.MINUTES.toNanos(59))).isEmpty();
+        assertThat(log.warnings(problems, TimeUnit.MINUTES.toNanos(61))).hasSize(1);
+        assertThat(log.warnings(List.of(), TimeUnit.MINUTES.toNanos(62))).isEmpty();
+        assertThat(log.warnings(problems, TimeUnit.MINUTES.toNanos(63))).hasSize(1);
     }
 
     @Test

@@ -125,7 +125,7 @@ final class Counts implements NodeMeter {
 
     @Override
     public void membersChanged(Set<Integer> members, boolean settled) {
-        looks.lookAtMembers();
+        looks.membersChanged(members);
     }
 
     @Override

@@ -1,6 +1,7 @@
 package dev.multipaxos.micrometer;
 
 import dev.multipaxos.HostStatus;
+import dev.multipaxos.NodeHealth;
 import dev.multipaxos.PaxosHost;
 import io.micrometer.core.instrument.Clock;
 import io.micrometer.core.instrument.Tags;
@@ -61,6 +62,22 @@ final class HostLooks {
                 null,
                 "1 while the disk is full",
                 s -> s.disk().isFull() ? 1 : 0);
+        SecurityGauges.register(series, "paxos.host.", () -> status().security());
+        for (NodeHealth.Reason reason : NodeHealth.Reason.values()) {
+            if (reason.isAboutSecurity()) {
+                series.gauge(
+                        "paxos.host.problem",
+                        null,
+                        "1 for each problem with the certificates or keys of the host",
+                        Tags.of("reason", Series.word(reason)),
+                        () -> has(status(), reason) ? 1 : 0);
+            }
+        }
+    }
+
+    private static boolean has(HostStatus status, NodeHealth.Reason reason) {
+        return status.running()
+                && status.security().problems().stream().anyMatch(problem -> problem.reason() == reason);
     }
 
     private void gauge(String name, @Nullable String unit, String says, Function<HostStatus, Number> value) {

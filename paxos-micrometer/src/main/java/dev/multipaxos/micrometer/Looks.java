@@ -10,9 +10,10 @@ import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.Meter;
 import io.micrometer.core.instrument.Tags;
 import java.time.Instant;
+import java.util.Collection;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -21,10 +22,12 @@ import org.slf4j.LoggerFactory;
 /** What can be seen of a node at any time: read from its status when somebody asks. */
 final class Looks {
     private static final Logger LOG = LoggerFactory.getLogger(Looks.class);
+    private static final String PEER_CONNECTED = "paxos.peer.connected";
 
     private final PaxosNode<?, ?> node;
     private final Series series;
     private final Map<Integer, Meter> peers = new HashMap<>(); // guarded by this
+    private boolean hasSeenChange; // guarded by this
 
     Looks(PaxosNode<?, ?> node, Series series) {
         this.node = node;
@@ -34,6 +37,9 @@ final class Looks {
         slots();
         disk();
         load();
+        SecurityGauges.register(series, "paxos.", () -> node.status().security());
+        // An earlier node with the same tags may have known members that have left since.
+        series.takeAll(PEER_CONNECTED, "peer");
     }
 
     private void role() {
@@ -233,10 +239,22 @@ final class Looks {
                 : is(status.peers().connected().contains(member));
     }
 
-    /** One gauge for each other member, as long as it is one. */
+    /** Follows the members in the status, until the first change is reported. */
     synchronized void lookAtMembers() {
-        NodeStatus now = node.status();
-        List<Integer> members = now.membership().members();
+        if (!hasSeenChange) {
+            keepPeers(node.status().membership().members());
+        }
+    }
+
+    /** A change is reported when it is chosen. The status shows it only after the state machine has reached it. */
+    synchronized void membersChanged(Set<Integer> members) {
+        hasSeenChange = true;
+        keepPeers(members);
+    }
+
+    /** Keeps one gauge for each other member. */
+    private void keepPeers(Collection<Integer> members) {
+        int self = node.status().node();
         peers.entrySet().removeIf(peer -> {
             boolean gone = !members.contains(peer.getKey());
             if (gone) {
@@ -245,11 +263,11 @@ final class Looks {
             return gone;
         });
         for (int member : members) {
-            if (member != now.node() && !peers.containsKey(member)) {
+            if (member != self && !peers.containsKey(member)) {
                 peers.put(
                         member,
                         series.gauge(
-                                "paxos.peer.connected",
+                                PEER_CONNECTED,
                                 null,
                                 "1 if the node can reach the member",
                                 Tags.of("peer", Integer.toString(member)),

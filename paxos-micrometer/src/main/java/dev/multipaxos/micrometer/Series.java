@@ -12,6 +12,7 @@ import java.time.Duration;
 import java.util.Collections;
 import java.util.IdentityHashMap;
 import java.util.Locale;
+import java.util.Objects;
 import java.util.Set;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -120,6 +121,13 @@ final class Series {
     Meter take(String name, Tags own) {
         return registry.removeByPreFilterId(
                 new Meter.Id(name, tags.and(own), null, null, Meter.Type.OTHER)); // name and tags are compared
+    }
+
+    /** Does {@link #take} for each value that a tag has among the meters of this name. */
+    void takeAll(String name, String tag) {
+        for (Meter meter : registry.find(name).tagKeys(tag).meters()) {
+            take(name, Tags.of(tag, Objects.requireNonNull(meter.getId().getTag(tag))));
+        }
     }
 
     private synchronized <M extends Meter> M register(String name, Tags own, Maker<M> maker) {

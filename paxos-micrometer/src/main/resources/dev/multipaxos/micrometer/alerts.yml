@@ -27,12 +27,36 @@ groups:
           summary: "{{ $labels.job }}: member {{ $labels.member }} does not do its work; PaxosProblem or its log says why"
 
       - alert: PaxosProblem
-        expr: paxos_problem == 1
+        expr: paxos_problem{reason!~"certificate_.*|key_missing|unencrypted_files|old_key_in_use"} == 1
         for: 1m
         labels:
           severity: warning
         annotations:
           summary: "{{ $labels.job }}: something is wrong with member {{ $labels.member }}: {{ $labels.reason }}"
+
+      - alert: PaxosRestartWouldFail
+        expr: (paxos_problem{reason=~"certificate_invalid|certificate_unreadable|key_missing"} or paxos_host_problem{reason=~"certificate_invalid|certificate_unreadable|key_missing"}) == 1
+        for: 2m
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $labels.job }}: member {{ $labels.member }} would not come back after a restart: {{ $labels.reason }}"
+
+      - alert: PaxosCertificateExpiring
+        expr: (paxos_problem{reason=~"certificate_expiring"} or paxos_host_problem{reason=~"certificate_expiring"}) == 1
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.job }}: a certificate of member {{ $labels.member }} expires soon"
+
+      - alert: PaxosKeyRotationUnfinished
+        expr: (paxos_problem{reason=~"unencrypted_files|old_key_in_use"} or paxos_host_problem{reason=~"unencrypted_files|old_key_in_use"}) == 1
+        for: 1h
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.job }}: member {{ $labels.member }} has files that are not under its current key: {{ $labels.reason }}"
 
       - alert: PaxosMemberUnreachable
         expr: paxos_peer_connected == 0

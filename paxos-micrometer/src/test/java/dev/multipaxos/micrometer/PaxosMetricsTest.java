@@ -16,6 +16,7 @@ import io.micrometer.core.instrument.Tags;
 import io.micrometer.core.instrument.config.MeterFilter;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.slf4j.LoggerFactory;
@@ -151,6 +152,49 @@ class PaxosMetricsTest {
                     .isZero();
             assertThat(value("paxos.peer.connected", "member", "3", "peer", "1"))
                     .isNaN();
+        }
+    }
+
+    @Test
+    void the_gauge_of_a_removed_member_goes_while_the_state_machine_lags() {
+        CompletableFuture<Void> mayApply = new CompletableFuture<>();
+        try (Sums sums = new Sums(3)) {
+            sums.node(1).propose(1L).join();
+            Sums.await(() -> sums.node(1).status().leader() != 0);
+            int leader = sums.node(1).status().leader();
+            int slow = leader % 3 + 1;
+            int removed = slow % 3 + 1;
+            new PaxosMetrics(sums.node(slow)).bindTo(registry);
+            sums.beforeApply = node -> {
+                if (node == slow) {
+                    mayApply.join();
+                }
+            };
+            try {
+                sums.node(leader).propose(1L).join();
+                sums.node(leader).members().remove(removed);
+
+                Sums.await(() -> registry.find("paxos.peer.connected").gauges().size() == 1);
+                assertThat(value("paxos.peer.connected", "peer", "" + leader)).isNotNaN();
+            } finally {
+                mayApply.complete(null);
+            }
+        }
+    }
+
+    @Test
+    void a_node_that_replaces_an_earlier_one_removes_the_gauges_of_former_members() {
+        try (Sums before = new Sums(3);
+                Sums after = new Sums(1)) {
+            new PaxosMetrics(before.node(1)).bindTo(registry);
+            new PaxosMetrics(before.node(1), Tags.of("cluster", "other")).bindTo(registry);
+            before.node(1).close();
+
+            new PaxosMetrics(after.node(1)).bindTo(registry);
+
+            assertThat(registry.find("paxos.peer.connected").gauges())
+                    .extracting(gauge -> gauge.getId().getTag("cluster"))
+                    .containsExactly("other", "other");
         }
     }
 

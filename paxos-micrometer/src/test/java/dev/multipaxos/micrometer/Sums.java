@@ -9,6 +9,7 @@ import dev.multipaxos.PaxosHost;
 import dev.multipaxos.PaxosNode;
 import dev.multipaxos.Snapshot;
 import dev.multipaxos.StateMachine;
+import dev.multipaxos.spi.DurableStorage;
 import dev.multipaxos.testkit.LocalNetwork;
 import dev.multipaxos.testkit.MemoryStorage;
 import java.io.DataInputStream;
@@ -20,16 +21,23 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
+import java.util.function.IntConsumer;
 import java.util.stream.IntStream;
 
 /** Nodes of one process that add up numbers. */
 final class Sums implements AutoCloseable {
 
     private static final class Sum implements StateMachine<Long, Long> {
+        private final Runnable beforeApply;
         private long sum;
+
+        Sum(Runnable beforeApply) {
+            this.beforeApply = beforeApply;
+        }
 
         @Override
         public Long apply(Context at, Long delta) {
+            beforeApply.run();
             sum += delta;
             return sum;
         }
@@ -46,13 +54,18 @@ final class Sums implements AutoCloseable {
         }
     }
 
-    static final GroupType<?, Long, Long> TYPE = GroupType.of("sum", name -> new Sum(), Codec.int64(), Codec.int64());
+    static final GroupType<?, Long, Long> TYPE =
+            GroupType.of("sum", name -> new Sum(() -> {}), Codec.int64(), Codec.int64());
 
     /** {@return a host that is alone} */
     static PaxosHost host() {
+        return host(new MemoryStorage());
+    }
+
+    static PaxosHost host(DurableStorage storage) {
         return PaxosHost.builder()
                 .member(1, Membership.of("1=local:1"))
-                .storage(new MemoryStorage())
+                .storage(storage)
                 .transport(new LocalNetwork(1).transport(1))
                 .types(TYPE)
                 .start();
@@ -61,6 +74,7 @@ final class Sums implements AutoCloseable {
     final LocalNetwork network = new LocalNetwork(1);
     final List<PaxosNode<Long, Long>> nodes = new ArrayList<>();
     final List<MemoryStorage> disks = new ArrayList<>();
+    volatile IntConsumer beforeApply = node -> {};
     private final Membership members;
 
     Sums(int size) {
@@ -75,7 +89,8 @@ final class Sums implements AutoCloseable {
     }
 
     PaxosNode<Long, Long> start(int id, MemoryStorage storage) {
-        PaxosNode<Long, Long> node = PaxosNode.builder(new Sum(), Codec.int64(), Codec.int64())
+        PaxosNode<Long, Long> node = PaxosNode.builder(
+                        new Sum(() -> beforeApply.accept(id)), Codec.int64(), Codec.int64())
                 .member(id, members)
                 .storage(storage)
                 .transport(network.transport(id))

@@ -102,6 +102,21 @@ final class Failures {
                 cause);
     }
 
+    /** {@return the message of {@link #keysUnread} without the parts that only concern a start} */
+    static String keyProblem(StorageException unread) {
+        return String.valueOf(unread.getMessage()).replaceAll("^[A-Z_]+: |\\. Nothing was changed\\.$", "");
+    }
+
+    static StorageException unencrypted(String file) {
+        return new StorageException(
+                Code.MISSING_FILE,
+                file + " is not encrypted, and the storage was opened with FileStorage.withEncryptionRequired()."
+                        + " If this member has run without encryption, start it without that setting and finish the key"
+                        + " rotation first. Otherwise somebody has put the file there: do not trust this directory, and"
+                        + " replace the member. Nothing was changed.",
+                null);
+    }
+
     // of snapshots: the journal is not concerned, and other members have others
 
     static StorageException damagedSnapshot(String file, long offset, String what, @Nullable Throwable cause) {

@@ -1,5 +1,6 @@
 package dev.multipaxos.storage;
 
+import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.spi.SnapshotStore;
 import dev.multipaxos.spi.StorageException;
 import dev.multipaxos.spi.StorageException.Code;
@@ -44,7 +45,7 @@ final class FileSnapshots implements SnapshotStore {
         private long unreadChunk; // the number of the chunk that could not be; negative if it was what is around them
         private boolean proven; // it was written in this life, or all of it was read
         private int readers;
-        private boolean unwanted; // its group has left
+        private boolean unwanted; // its group has left, or a copy has replaced it
 
         Stored(SnapshotName name) {
             this.name = name;
@@ -97,7 +98,9 @@ final class FileSnapshots implements SnapshotStore {
 
     /** {@return the layout of a file that is yet to be written} */
     SnapshotLayout newLayout(SnapshotName name) {
-        return new SnapshotLayout(cluster, name, keys, keys.begin());
+        Encryption how = keys.begin();
+        keys.files().add(name, how);
+        return new SnapshotLayout(cluster, name, keys, how);
     }
 
     // ---- writing ----
@@ -116,13 +119,19 @@ final class FileSnapshots implements SnapshotStore {
         if (group <= 0 || slot <= 0) {
             throw new IllegalArgumentException("group " + group + " and slot " + slot + " must be positive");
         }
+        return create(group, slot, kind, null);
+    }
+
+    private Writer create(int group, long slot, Kind kind, @Nullable Stored original) throws StorageException {
         SnapshotWriter writer;
         synchronized (this) {
             checkOpen();
-            makeRoom(group, slot);
+            if (original == null) {
+                makeRoom(group, slot);
+            }
             SnapshotName name = new SnapshotName(group, slot, StorageDirectory.nonZero(random), kind);
             try {
-                writer = new SnapshotWriter(this, name, disk.create(name.unfinishedFile()));
+                writer = new SnapshotWriter(this, name, original, disk.create(name.unfinishedFile()));
             } catch (IOException e) {
                 throw Failures.failedSnapshot(disk.describe(name.unfinishedFile()), e);
             }
@@ -136,11 +145,16 @@ final class FileSnapshots implements SnapshotStore {
     synchronized void publish(SnapshotWriter writer, Id id) throws IOException {
         checkOpen();
         SnapshotName name = writer.name();
+        Stored original = writer.original();
+        if (original != null && (original.unwanted || original.name.kind() != name.kind() || !id.equals(original.id))) {
+            discard(writer); // the original has changed while it was copied
+            return;
+        }
         disk.rename(name.unfinishedFile(), name.file());
         try {
             disk.syncDirectory();
         } catch (IOException e) {
-            delete(name.file());
+            delete(name);
             throw e;
         }
         writers.remove(writer);
@@ -148,6 +162,9 @@ final class FileSnapshots implements SnapshotStore {
         stored.id = id;
         stored.proven = true;
         all.add(stored);
+        if (original != null) {
+            original.unwanted = true;
+        }
         if (name.kind() == Kind.ON_TRIAL) {
             removeTrials(name.group(), name.slot(), stored);
         } else {
@@ -159,7 +176,45 @@ final class FileSnapshots implements SnapshotStore {
     synchronized void discard(SnapshotWriter writer) {
         if (writers.remove(writer)) {
             writer.closeFile();
-            delete(writer.name().unfinishedFile());
+            if (delete(writer.name().unfinishedFile())) {
+                keys.files().remove(writer.name().unfinishedFile());
+            }
+        }
+    }
+
+    /** Replaces each usable snapshot that is not under the current key with a copy that is. */
+    void reencrypt() throws StorageException {
+        for (Stored original : outdated()) {
+            SnapshotName name = original.name;
+            try (Reader reader = openOriginal(original)) {
+                if (reader != null) {
+                    copy(reader, create(name.group(), name.slot(), name.kind(), original));
+                }
+            }
+        }
+    }
+
+    private synchronized List<Stored> outdated() {
+        return all.stream()
+                .filter(stored -> keys.isOutdated(stored.name.unfinishedFile()))
+                .toList();
+    }
+
+    private synchronized @Nullable Reader openOriginal(Stored stored) throws StorageException {
+        checkOpen();
+        Kind kind = stored.name.kind();
+        boolean isInUse = all.contains(stored) && !stored.unwanted && (kind == Kind.COUNTS || kind == Kind.ON_TRIAL);
+        Id id = isInUse ? identify(stored) : null;
+        return id == null ? null : open(stored, id);
+    }
+
+    private static void copy(Reader from, Writer to) throws StorageException {
+        try (to) {
+            while (to.position() < from.id().bytes()) {
+                Bytes part = from.read(to.position(), VERIFY_BYTES);
+                to.write(part.array(), part.offset(), part.length());
+            }
+            to.commit();
         }
     }
 
@@ -251,6 +306,7 @@ final class FileSnapshots implements SnapshotStore {
                 if (file.size() > 0) {
                     file.truncate(0);
                 }
+                keys.files().remove(dismissed.name.unfinishedFile());
             } catch (IOException e) {
                 LOG.debug("{}: keeps its room", disk.describe(dismissed.name.file()), e);
             }
@@ -320,7 +376,7 @@ final class FileSnapshots implements SnapshotStore {
         } catch (StorageException e) {
             failed(stored, e, stored.unreadChunk);
         } catch (NoSuchFileException e) {
-            all.remove(stored); // somebody else has removed it
+            forget(stored); // somebody else has removed it
         } catch (IOException e) {
             failed(stored, Failures.failedSnapshot(path, e), stored.unreadChunk);
         }
@@ -347,7 +403,7 @@ final class FileSnapshots implements SnapshotStore {
             } catch (StorageException e) {
                 failed(stored, e, AROUND);
             } catch (NoSuchFileException e) {
-                all.remove(stored); // somebody else has removed it
+                forget(stored); // somebody else has removed it
             } catch (IOException e) {
                 failed(stored, Failures.failedSnapshot(path, e), AROUND);
             }
@@ -404,7 +460,7 @@ final class FileSnapshots implements SnapshotStore {
         try {
             reader = new SnapshotReader(this, stored, id, disk.open(stored.name.file(), false));
         } catch (NoSuchFileException e) {
-            all.remove(stored); // somebody else has removed it
+            forget(stored); // somebody else has removed it
             return null;
         } catch (IOException e) {
             StorageException failure = Failures.failedSnapshot(path, e);
@@ -480,10 +536,23 @@ final class FileSnapshots implements SnapshotStore {
         try {
             disk.rename(name.file(), name.unfinishedFile());
         } catch (IOException e) {
-            return delete(name.file()); // or somebody else has removed it
+            return delete(name); // or somebody else has removed it
         }
         remover.remove(List.of(name.unfinishedFile()));
         return true;
+    }
+
+    private void forget(Stored stored) {
+        all.remove(stored);
+        keys.files().remove(stored.name.unfinishedFile());
+    }
+
+    private boolean delete(SnapshotName name) {
+        boolean deleted = delete(name.file());
+        if (deleted) {
+            keys.files().remove(name.unfinishedFile());
+        }
+        return deleted;
     }
 
     private boolean delete(String file) {

@@ -3,6 +3,7 @@ package dev.multipaxos.storage;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.spi.DiskSpace;
 import dev.multipaxos.spi.DurableStorage;
+import dev.multipaxos.spi.EncryptionStatus;
 import dev.multipaxos.spi.SnapshotStore;
 import dev.multipaxos.spi.StorageException;
 import dev.multipaxos.storage.disk.Disk;
@@ -63,7 +64,8 @@ public final class FileStorage implements DurableStorage {
     private final List<BackgroundThread> ownThreads = new ArrayList<>();
     private @Nullable StorageDirectory directory;
     private @Nullable Remover remover;
-    private @Nullable FileSnapshots snapshots;
+    private volatile @Nullable FileSnapshots snapshots;
+    private volatile Keyring keys = Keyring.NONE;
     private @Nullable Spares spares;
     private @Nullable JournalReader reader;
     private @Nullable Journal journal;
@@ -109,6 +111,19 @@ public final class FileStorage implements DurableStorage {
     /** {@return a storage with these keys, not opened} */
     FileStorage withKeys(StorageKeys keys) {
         return new FileStorage(disk, background, random, options.withKeys(Objects.requireNonNull(keys, "keys")));
+    }
+
+    /**
+     * Refuses files that are not encrypted. Without this setting a storage with keys also reads files in clear text,
+     * which lets a member begin to encrypt, but also lets somebody without the key supply a snapshot. Set it once
+     * {@link EncryptionStatus#isRotationFinished} is true. {@link #open} then fails, and changes nothing, if a segment
+     * or a snapshot is not encrypted, or if the keys name none for new files.
+     *
+     * @return a storage with this setting, not opened
+     * @throws IllegalStateException if the storage was created without keys
+     */
+    public FileStorage withEncryptionRequired() {
+        return new FileStorage(disk, background, random, options.withEncryptionRequired());
     }
 
     /**
@@ -236,13 +251,17 @@ public final class FileStorage implements DurableStorage {
         try {
             gauge.setSegmentBytes(options.segmentBytes(), disk.list().contains(Owner.FILE));
             Keyring keyring = new Keyring(
-                    options.keys(), disk.describe(""), background == null ? FileStorage::runAlone : background);
+                    options.keys(),
+                    options.encryptionRequired(),
+                    disk.describe(""),
+                    background == null ? FileStorage::runAlone : background);
             StorageDirectory opened = new StorageDirectory(disk, random, options.segmentBytes(), keyring);
             boolean formatted = opened.open(node, foundingRecord);
-            Remover made = new Remover(disk, executor("paxos-storage-remove"));
+            Remover made = new Remover(disk, executor("paxos-storage-remove"), keyring.files()::remove);
             remover = made;
             snapshots = new FileSnapshots(disk, opened.owner().cluster(), keyring, random, made);
             directory = opened;
+            keys = keyring;
             done = true;
             return new Identity(opened.owner().storageId(), opened.manifest().bootCount(), formatted);
         } catch (IOException e) {
@@ -280,6 +299,7 @@ public final class FileStorage implements DurableStorage {
         try {
             JournalRecovery recovery = new JournalRecovery(opened, index, visitor);
             Journal.End end = recovery.run();
+            index.segments().forEach(keys.files()::add);
             pastCache = recovery.readPastCache();
             gauge.measure();
             Spares made = new Spares(
@@ -396,6 +416,7 @@ public final class FileStorage implements DurableStorage {
         Journal open = working();
         try {
             open.sync();
+            pollKeys();
         } catch (IOException | RuntimeException | Error e) {
             throw failed(e, open);
         }
@@ -408,6 +429,7 @@ public final class FileStorage implements DurableStorage {
             open.mark();
             open.measure();
             opened(spares).retry();
+            pollKeys();
         } catch (IOException | RuntimeException | Error e) {
             throw failed(e, open);
         }
@@ -445,6 +467,51 @@ public final class FileStorage implements DurableStorage {
     @Override
     public long trimmedUpTo(int group) {
         return opened(directory).manifest().trim(group).upTo();
+    }
+
+    /** A simulated storage has no clock, and reloads its keys only when it begins a file or is told to. */
+    private void pollKeys() {
+        if (background == null) {
+            keys.poll();
+        }
+    }
+
+    @Override
+    public EncryptionStatus encryption() {
+        return keys.status();
+    }
+
+    @Override
+    public void reloadKeys() throws StorageException {
+        keys.reload();
+    }
+
+    @Override
+    public long rollJournal() throws StorageException {
+        Journal open = working();
+        try {
+            if (!gauge.space().isFull()) { // a full disk needs its reserve for the records that keep the node running
+                open.rollIfOutdated();
+            }
+        } catch (IOException | RuntimeException | Error e) {
+            throw failed(e, open);
+        }
+        List<Segment> segments = index.segments();
+        for (int i = segments.size() - 1; i > 0; i--) {
+            if (keys.isOutdated(segments.get(i - 1).name)) {
+                return segments.get(i).header.logicalStart();
+            }
+        }
+        return 0;
+    }
+
+    @Override
+    public void reencryptSnapshots() throws StorageException {
+        FileSnapshots open = snapshots;
+        if (open == null) {
+            throw Failures.closed(disk.describe(""));
+        }
+        open.reencrypt();
     }
 
     @Override

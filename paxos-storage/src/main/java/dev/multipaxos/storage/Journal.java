@@ -184,7 +184,17 @@ final class Journal {
         keysAsked = false;
         unmarked = false; // the header is a mark
         index.add(segment);
+        directory.keyring().files().add(segment);
         measure();
+    }
+
+    /** Continues in a new segment if the one in use holds records that are not under the current key. */
+    void rollIfOutdated() throws IOException {
+        if (directory.keyring().isOutdated(segment.name)) {
+            sync();
+            rotate(batch.bytes());
+            begin(); // the segments before it may all be trimmed, and one batch must record the boot count
+        }
     }
 
     void close() throws IOException {

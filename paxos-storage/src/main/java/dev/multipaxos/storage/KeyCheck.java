@@ -31,13 +31,14 @@ final class KeyCheck {
      * @param segments the files of the journal
      * @param others what else is in the directory
      * @param cluster stands for the cluster
-     * @throws StorageException if a key is missing or wrong
+     * @throws StorageException if a key is missing or wrong, or if a file lacks encryption that is required
      */
     void run(Collection<String> segments, Collection<String> others, long cluster) throws IOException {
         for (String name : segments) {
             try (DiskFile file = disk.open(name, false)) {
                 SegmentHeader header = SegmentHeader.read(file, disk.describe(name));
                 if (header != null) { // else the start says what is wrong with it
+                    checkEncrypted(!header.keys().hasClearText(), name);
                     for (Encryption how : header.keys().all()) {
                         check(how, name);
                     }
@@ -46,12 +47,8 @@ final class KeyCheck {
         }
         for (String name : others) {
             SnapshotName snapshot = SnapshotName.parse(name);
-            if (snapshot != null
-                    && (snapshot.kind() == SnapshotName.Kind.COUNTS || snapshot.kind() == SnapshotName.Kind.ON_TRIAL)) {
-                Encryption how = SnapshotLayout.encryption(disk, snapshot, cluster);
-                if (how != null) {
-                    check(how, name);
-                }
+            if (snapshot != null) {
+                check(snapshot, cluster);
             }
         }
         if (keys.isUsed() || !needed.isEmpty()) {
@@ -60,6 +57,26 @@ final class KeyCheck {
                     disk.describe(""),
                     keys.newFiles(),
                     needed.isEmpty() ? "no key" : "the keys " + needed);
+        }
+    }
+
+    private void check(SnapshotName snapshot, long cluster) throws StorageException {
+        boolean isRead = snapshot.kind() == SnapshotName.Kind.COUNTS || snapshot.kind() == SnapshotName.Kind.ON_TRIAL;
+        SnapshotLayout layout = isRead || keys.isUsed() ? SnapshotLayout.ofHeader(disk, snapshot, cluster) : null;
+        if (layout == null) {
+            return;
+        }
+        Encryption how = layout.encryption();
+        checkEncrypted(how != null, snapshot.file());
+        keys.files().add(snapshot, how);
+        if (how != null && isRead) {
+            check(how, snapshot.file());
+        }
+    }
+
+    private void checkEncrypted(boolean isEncrypted, String name) throws StorageException {
+        if (!isEncrypted && keys.isRequired()) {
+            throw Failures.unencrypted(disk.describe(name));
         }
     }
 

@@ -23,6 +23,7 @@ final class KeyFile implements StorageKeys {
     private static final String PLAIN = "plain";
     private static final int BYTES_MAX = 1024 * 1024;
     private static final String BLANK = "[\\s\\p{Z}]"; // also the spaces that only look like one
+    private static final String BYTE_ORDER_MARK = "\uFEFF";
     private static final String HOW =
             "a line has an id, then 32 random bytes in Base64, as `openssl rand -base64 32` prints them";
 
@@ -69,7 +70,9 @@ final class KeyFile implements StorageKeys {
                 current = null;
                 continue;
             }
-            SecretKey key = parts.length == 1 ? null : decoded(parts[1].replaceAll(BLANK, ""));
+            SecretKey key = parts.length == 1
+                    ? null
+                    : decoded(parts[1].replaceAll(BLANK, "").replaceFirst("^([\"'])(.*)\\1$", "$2"));
             if (key == null || parts[0].isEmpty()) {
                 throw new IOException(file + ": line " + number + " is not a key: " + HOW);
             }
@@ -100,8 +103,8 @@ final class KeyFile implements StorageKeys {
         }
         try {
             CharsetDecoder strict = StandardCharsets.UTF_8.newDecoder(); // others put a sign for what they cannot read
-            String text = strict.decode(ByteBuffer.wrap(bytes)).toString();
-            return text.startsWith("\uFEFF") ? text.substring(1) : text;
+            // Files that were concatenated have a byte order mark at the start of each part.
+            return strict.decode(ByteBuffer.wrap(bytes)).toString().replace(BYTE_ORDER_MARK, "");
         } catch (CharacterCodingException e) {
             throw new IOException(file + " is not text in UTF-8: save it in this encoding", e);
         }

@@ -1,6 +1,7 @@
 package dev.multipaxos.storage;
 
 import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.spi.EncryptionStatus;
 import dev.multipaxos.spi.StorageException;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -10,6 +11,7 @@ import java.util.Arrays;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import javax.crypto.Mac;
 import javax.crypto.SecretKey;
@@ -41,11 +43,20 @@ final class Keyring {
     private static final byte FOR_PROOF = 2;
     private static final byte[] NO_SALT = {};
 
+    private static final long FILE_POLL_NANOS = TimeUnit.SECONDS.toNanos(1);
+    private static final long SERVICE_POLL_NANOS = TimeUnit.SECONDS.toNanos(10);
+    private static final long RESPONSE_NANOS_MAX = TimeUnit.SECONDS.toNanos(30);
+
     private final @Nullable StorageKeys source;
+    private final boolean required;
     private final String path;
     private final Executor background;
     private final AtomicBoolean asking = new AtomicBoolean(); // in the background
     private final Map<String, SecretKey> known = new ConcurrentHashMap<>(); // by id
+    private final FileKeys files = new FileKeys();
+    private final Object reloading = new Object();
+    private volatile long askedNanos = System.nanoTime();
+    private volatile String problem = ""; // why the last reload failed
     private volatile @Nullable String current; // the id of the key for new files; null if they are not encrypted
     private volatile @Nullable Encryption segment; // of the segment that was begun last
 
@@ -53,13 +64,25 @@ final class Keyring {
      * Begins without a key.
      *
      * @param source has the keys; null: nothing is encrypted
+     * @param required whether files without encryption are refused
      * @param path the directory, for messages
      * @param background runs what may wait for the application's code for ever
      */
-    Keyring(@Nullable StorageKeys source, String path, Executor background) {
+    Keyring(@Nullable StorageKeys source, boolean required, String path, Executor background) {
         this.source = source;
+        this.required = required;
         this.path = path;
         this.background = background;
+    }
+
+    /** Begins without a key, and accepts files without encryption. */
+    Keyring(@Nullable StorageKeys source, String path, Executor background) {
+        this(source, false, path, background);
+    }
+
+    /** {@return whether files without encryption are refused} */
+    boolean isRequired() {
+        return required;
     }
 
     /** {@return whether new files may be encrypted} */
@@ -79,7 +102,10 @@ final class Keyring {
         } catch (IOException | RuntimeException e) {
             throw Failures.keysUnread(path, "it cannot be told which one is for new files", e);
         }
-        if (id == null) {
+        if (id == null && required) {
+            throw Failures.keysUnread(
+                    path, "they name no key for new files, which FileStorage.withEncryptionRequired() demands", null);
+        } else if (id == null) {
             return null;
         }
         int bytes = id.getBytes(StandardCharsets.UTF_8).length;
@@ -110,18 +136,93 @@ final class Keyring {
      * file of keys is being edited. What is answered holds for files that are begun from then on.
      */
     void askAgain() {
-        StorageKeys keys = source;
-        if (keys != null && asking.compareAndSet(false, true)) {
+        if (source != null && asking.compareAndSet(false, true)) {
+            askedNanos = System.nanoTime();
             background.execute(() -> {
                 try {
-                    current = ask(keys);
-                } catch (StorageException e) {
-                    LOG.warn("{}: new files are {} as before", path, newFiles(), e);
+                    reload();
+                } catch (StorageException e) { // status() reports it, and the node logs that
+                    LOG.debug("{}: new files are {}", path, newFiles(), e);
                 } finally {
                     asking.set(false);
                 }
             });
         }
+    }
+
+    /** Calls {@link #askAgain} if the last time was long enough ago. A file costs less to read than a service. */
+    void poll() {
+        long interval = source instanceof KeyFile ? FILE_POLL_NANOS : SERVICE_POLL_NANOS;
+        if (source != null && System.nanoTime() - askedNanos >= interval) {
+            askAgain();
+        }
+    }
+
+    /**
+     * Asks which key is for new files, and checks that a restart would get every key that the files need. It blocks
+     * for as long as the application's code does.
+     *
+     * @throws StorageException if the key for new files is not supplied. A missing old key only shows in {@link
+     *     #status}, because its copy in memory can still finish the rotation
+     */
+    void reload() throws StorageException {
+        StorageKeys keys = source;
+        if (keys == null) {
+            return;
+        }
+        synchronized (reloading) { // so that an older response never replaces a newer one
+            try {
+                current = ask(keys);
+            } catch (StorageException e) {
+                problem = Failures.keyProblem(e);
+                throw e;
+            }
+            problem = oldKeyProblem(keys);
+        }
+    }
+
+    private String oldKeyProblem(StorageKeys keys) {
+        try {
+            for (String id : files.needed()) {
+                checkSupplied(keys, id);
+            }
+            return "";
+        } catch (StorageException e) {
+            return Failures.keyProblem(e);
+        }
+    }
+
+    /** A key that was never supplied is that of a dismissed snapshot, which no start reads. */
+    private void checkSupplied(StorageKeys keys, String id) throws StorageException {
+        SecretKey before = known.get(id);
+        if (before == null || id.equals(current)) {
+            return;
+        }
+        SecretKey key = fetch(keys, id);
+        if (key == null) {
+            throw Failures.keysUnread(path, "key '" + id + "' is still needed, but is no longer supplied", null);
+        } else if (!proof(key, NO_SALT).equals(proof(before, NO_SALT))) {
+            throw Failures.keysUnread(
+                    path, "key '" + id + "' is still needed, but a different key is now supplied with its id", null);
+        }
+    }
+
+    /** {@return which keys the files use} */
+    FileKeys files() {
+        return files;
+    }
+
+    /** {@return whether some of a file is not under the current key; the name is as in {@link FileKeys}} */
+    boolean isOutdated(String file) {
+        return files.usesOtherKey(file, current);
+    }
+
+    EncryptionStatus status() {
+        if (source == null) {
+            return EncryptionStatus.NONE;
+        }
+        boolean hangs = asking.get() && System.nanoTime() - askedNanos >= RESPONSE_NANOS_MAX;
+        return files.status(current, hangs ? path + ": the source of its keys does not respond" : problem);
     }
 
     /** {@return what becomes of new files, for messages} */

@@ -11,14 +11,17 @@ import org.jspecify.annotations.Nullable;
  * @param stopBytes with less room it is full; 0 as above
  * @param scrubbing when what is at rest is read again
  * @param keys what new files are encrypted with; null: nothing
+ * @param encryptionRequired whether files without encryption are refused
  */
 record Options(
         int segmentBytes,
         long warnBytes,
         long stopBytes,
         Scrubber.Schedule scrubbing,
-        @Nullable StorageKeys keys) {
-    static final Options DEFAULT = new Options(FileStorage.SEGMENT_BYTES_DEFAULT, 0, 0, Scrubber.Schedule.DAILY, null);
+        @Nullable StorageKeys keys,
+        boolean encryptionRequired) {
+    static final Options DEFAULT =
+            new Options(FileStorage.SEGMENT_BYTES_DEFAULT, 0, 0, Scrubber.Schedule.DAILY, null, false);
 
     Options withSegmentBytes(int bytes) {
         if (bytes < FileStorage.SEGMENT_BYTES_MIN
@@ -28,7 +31,7 @@ record Options(
                     + SegmentHeader.COPY_BYTES + " from " + FileStorage.SEGMENT_BYTES_MIN + " to "
                     + FileStorage.SEGMENT_BYTES_MAX);
         }
-        return new Options(bytes, warnBytes, stopBytes, scrubbing, keys);
+        return new Options(bytes, warnBytes, stopBytes, scrubbing, keys, encryptionRequired);
     }
 
     Options withSpace(long warn, long stop) {
@@ -36,7 +39,7 @@ record Options(
             throw new IllegalArgumentException(
                     "stopBytes " + stop + " must be positive and warnBytes " + warn + " must be above it");
         }
-        return new Options(segmentBytes, warn, stop, scrubbing, keys);
+        return new Options(segmentBytes, warn, stop, scrubbing, keys, encryptionRequired);
     }
 
     Options withScrub(long bytesPerSecond, Duration interval) {
@@ -48,10 +51,18 @@ record Options(
     }
 
     Options withScrubbing(Scrubber.Schedule schedule) {
-        return new Options(segmentBytes, warnBytes, stopBytes, schedule, keys);
+        return new Options(segmentBytes, warnBytes, stopBytes, schedule, keys, encryptionRequired);
     }
 
     Options withKeys(StorageKeys source) {
-        return new Options(segmentBytes, warnBytes, stopBytes, scrubbing, source);
+        return new Options(segmentBytes, warnBytes, stopBytes, scrubbing, source, encryptionRequired);
+    }
+
+    Options withEncryptionRequired() {
+        if (keys == null) {
+            throw new IllegalStateException("encryption can only be required of a storage with keys:"
+                    + " create it with FileStorage.at(directory, keys)");
+        }
+        return new Options(segmentBytes, warnBytes, stopBytes, scrubbing, keys, true);
     }
 }

@@ -5,6 +5,7 @@ import dev.multipaxos.storage.disk.DiskFile;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.Executor;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -22,9 +23,12 @@ final class Remover {
 
     private final Disk disk;
     private final Executor background;
+    private final Consumer<String> onGone;
     private volatile boolean closing;
 
-    Remover(Disk disk, Executor background) {
+    /** Creates a remover that tells {@code onGone} the name of each file that it has deleted or handed over. */
+    Remover(Disk disk, Executor background, Consumer<String> onGone) {
+        this.onGone = onGone;
         this.disk = disk;
         this.background = background;
     }
@@ -53,7 +57,9 @@ final class Remover {
         background.execute(() -> {
             boolean removed = false;
             for (String name : names) {
-                if (!takenOver.test(name)) {
+                if (takenOver.test(name)) {
+                    onGone.accept(name);
+                } else {
                     remove(name, true);
                     removed = true;
                 }
@@ -68,8 +74,8 @@ final class Remover {
         if (pieceByPiece) {
             cut(name);
         }
-        if (!closing) {
-            StorageDirectory.deleteIfPossible(disk, name);
+        if (!closing && StorageDirectory.deleteIfPossible(disk, name)) {
+            onGone.accept(name);
         }
     }
 

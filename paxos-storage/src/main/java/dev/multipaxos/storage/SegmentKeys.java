@@ -39,6 +39,11 @@ record SegmentKeys(
         return place < copiedUpTo ? copied : own;
     }
 
+    /** {@return whether some of its records are not encrypted} */
+    boolean hasClearText() {
+        return own == null || (copiedUpTo > 0 && copied == null);
+    }
+
     /** {@return what of it is encrypted} */
     List<Encryption> all() {
         List<Encryption> all = new ArrayList<>();

@@ -44,6 +44,7 @@ final class SnapshotLayout {
     private final long cluster;
     private final SnapshotName name;
     private final ContentCipher cipher;
+    private final boolean encryptionRequired;
     private final CRC32C crc = new CRC32C();
     private final ByteBuffer seed = buffer(36);
     private @Nullable Encryption encryption; // of a file that is there, once its header was read
@@ -60,6 +61,7 @@ final class SnapshotLayout {
         this.cluster = cluster;
         this.name = name;
         this.cipher = new ContentCipher(keys);
+        this.encryptionRequired = keys.isRequired();
         this.encryption = encryption;
         seed.putLong(0, cluster).putLong(8, name.id()).putLong(16, name.slot()).putInt(32, name.group());
     }
@@ -207,12 +209,12 @@ final class SnapshotLayout {
         return encryption;
     }
 
-    /** {@return how a snapshot is encrypted; null if it is not, or if its header cannot be read, which others find out} */
-    static @Nullable Encryption encryption(Disk disk, SnapshotName name, long cluster) throws IOException {
+    /** {@return the layout that the header of a snapshot describes; null if it cannot be read, which others find out} */
+    static @Nullable SnapshotLayout ofHeader(Disk disk, SnapshotName name, long cluster) {
         SnapshotLayout layout = new SnapshotLayout(cluster, name, Keyring.NONE, null);
         try (DiskFile file = disk.open(name.file(), false)) {
             layout.readHeader(file, disk.describe(name.file()));
-            return layout.encryption;
+            return layout;
         } catch (IOException e) {
             return null;
         }
@@ -238,6 +240,9 @@ final class SnapshotLayout {
             throw Failures.foreignSnapshot(path, header.getLong(16), cluster);
         }
         encryption = minimumReader == FORMAT_PLAIN ? null : readEncryption(file, path);
+        if (encryption == null && encryptionRequired) { // it was replaced after the start had checked it
+            throw Failures.forgedSnapshot(path, 0);
+        }
         if (!header.equals(header().limit(HEADER_BYTES))) {
             throw Failures.damagedSnapshot(path, 0, "it is not the file that had this name", null);
         }

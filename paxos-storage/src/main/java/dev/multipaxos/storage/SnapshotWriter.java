@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Objects;
 import java.util.zip.CRC32C;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -22,6 +23,7 @@ final class SnapshotWriter implements SnapshotStore.Writer {
 
     private final FileSnapshots store;
     private final SnapshotName name;
+    private final FileSnapshots.@Nullable Stored original;
     private final DiskFile file;
     private final SnapshotLayout layout;
     private final CRC32C checksum = new CRC32C();
@@ -32,15 +34,21 @@ final class SnapshotWriter implements SnapshotStore.Writer {
     private long forced; // a place in the file
     private boolean over; // committed, failed or closed
 
-    SnapshotWriter(FileSnapshots store, SnapshotName name, DiskFile file) {
+    SnapshotWriter(FileSnapshots store, SnapshotName name, FileSnapshots.@Nullable Stored original, DiskFile file) {
         this.store = store;
         this.name = name;
+        this.original = original;
         this.file = file;
         this.layout = store.newLayout(name);
     }
 
     SnapshotName name() {
         return name;
+    }
+
+    /** {@return the snapshot of which this writes a copy; null if it writes a new one} */
+    FileSnapshots.@Nullable Stored original() {
+        return original;
     }
 
     void begin() throws StorageException {

@@ -6,6 +6,7 @@ import dev.multipaxos.spi.StorageException.Code;
 import dev.multipaxos.storage.disk.Disk;
 import dev.multipaxos.storage.disk.DiskFile;
 import java.io.IOException;
+import java.nio.file.NoSuchFileException;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -297,15 +298,17 @@ final class StorageDirectory {
         }
     }
 
-    /** Deletes what nobody needs. If that fails, the next start tries again. */
-    static void deleteIfPossible(Disk disk, String name) {
+    /** Deletes what nobody needs. If that fails, the next start tries again. {@return whether it is gone} */
+    static boolean deleteIfPossible(Disk disk, String name) {
         try {
             disk.delete(name);
+            return true;
         } catch (IOException e) {
             LOG.warn(
                     "{}: cannot be deleted, though it is not needed; the next start tries again",
                     disk.describe(name),
                     e);
+            return e instanceof NoSuchFileException;
         }
     }
 

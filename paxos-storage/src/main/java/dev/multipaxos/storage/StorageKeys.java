@@ -10,20 +10,20 @@ import org.jspecify.annotations.Nullable;
  * themselves are never written. {@link #file} reads them from a file; a service that keeps keys is put behind the same
  * two methods. {@code docs/guide/encryption.md} says how keys are made, changed and given up.
  *
- * <p>Both are called when the storage is opened, which waits for the answers, and then now and then by the thread
- * {@code paxos-storage-keys}, for which nothing waits. A key that was given once is remembered until the storage is
- * closed.
+ * <p>Both are called when the storage is opened, which waits for the answers, and then every ten seconds by the
+ * thread {@code paxos-storage-keys}, for which nothing waits. That checks that a restart would get the current key and
+ * all keys that the files need. A key that was given once is remembered until the storage is closed.
  */
 public interface StorageKeys {
 
     /**
-     * Says with which key new files are encrypted. It is asked for again whenever a file is begun, and when a segment
-     * is half full; another answer than before holds for files that are begun after it was given.
+     * Says with which key new files are encrypted. Another answer than before holds for files that are begun after it
+     * was given.
      *
      * @return its id, 1 to 1,024 bytes in UTF-8 without control characters, which stand in the files and in the log;
      *     null to write new files without encryption
      * @throws IOException if that cannot be told now. A storage that is being opened is not opened then; one that is
-     *     open logs a warning and goes on with the key that it has
+     *     open reports it in {@link FileStorage#encryption} and goes on with the key that it has
      */
     @Nullable
     String current() throws IOException;
@@ -43,7 +43,7 @@ public interface StorageKeys {
      * digits. Between them stand spaces, {@code =} or {@code :}. The last line names the key for new files; if it says
      * {@code plain} they are not encrypted. What follows {@code #} is a comment.
      *
-     * <p>The file is read whenever a key is needed, so a line that is added holds without a restart.
+     * <p>The file is read every second, so a line that is added holds without a restart.
      *
      * @param file the file, which nobody but the owner of this process should be able to read
      * @return its keys

@@ -78,6 +78,16 @@ class KeyFileTest {
     }
 
     @Test
+    void a_key_file_with_quotes_or_concatenated_parts_is_read() throws Exception {
+        write(
+                "\uFEFF2025=\"" + OLD_TEXT + "\" # old\r",
+                "\uFEFF2026: '" + HexFormat.of().formatHex(NEW) + "'\r");
+        assertThat(keys.current()).isEqualTo("2026");
+        assertThat(key("2025")).isEqualTo(OLD);
+        assertThat(key("2026")).isEqualTo(NEW);
+    }
+
+    @Test
     void base64_may_be_that_of_urls_and_without_an_end() throws Exception {
         write("a " + Base64.getUrlEncoder().withoutPadding().encodeToString(OLD));
         assertThat(key("a")).isEqualTo(OLD);

@@ -12,6 +12,7 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -114,7 +115,8 @@ class NoncesTest {
 
     private int chunks(MemoryDisk disk, SnapshotName name) throws IOException {
         long cluster = Owner.cluster(Fixture.FOUNDING);
-        Encryption how = SnapshotLayout.encryption(disk, name, cluster);
+        Encryption how = Objects.requireNonNull(SnapshotLayout.ofHeader(disk, name, cluster))
+                .encryption();
         if (how == null) {
             return 0;
         }

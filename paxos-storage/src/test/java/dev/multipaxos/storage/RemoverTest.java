@@ -16,7 +16,7 @@ class RemoverTest {
 
     private final MemoryDisk disk = new MemoryDisk();
     private final Queue<Runnable> background = new ArrayDeque<>();
-    private final Remover remover = new Remover(disk, background::add);
+    private final Remover remover = new Remover(disk, background::add, name -> {});
 
     @Test
     void each_sixteenth_is_cut_off_by_itself_before_a_file_is_deleted() {

@@ -8,9 +8,9 @@ import dev.multipaxos.Codec;
 import dev.multipaxos.Consistency;
 import dev.multipaxos.Membership;
 import dev.multipaxos.NodeListener;
-import dev.multipaxos.NodeStatus;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.PaxosNode;
+import dev.multipaxos.StopSafety;
 import dev.multipaxos.examples.counter.HelloCounter;
 import dev.multipaxos.storage.FileStorage;
 import dev.multipaxos.transport.netty.NettyTransport;
@@ -37,11 +37,9 @@ import java.util.concurrent.Executors;
  */
 public final class CounterMember {
     private final PaxosNode<Long, Long> node;
-    private final int members;
 
-    private CounterMember(PaxosNode<Long, Long> node, int members) {
+    private CounterMember(PaxosNode<Long, Long> node) {
         this.node = node;
-        this.members = members;
     }
 
     /**
@@ -69,7 +67,7 @@ public final class CounterMember {
                 })
                 .start();
         Runtime.getRuntime().addShutdownHook(new Thread(node::close)); // for SIGTERM
-        new CounterMember(node, membership.members().size()).serve(http);
+        new CounterMember(node).serve(http);
     }
 
     private static String variable(String name) {
@@ -84,7 +82,7 @@ public final class CounterMember {
     private void serve(HttpServer http) {
         http.createContext("/live", exchange -> tell(exchange, isLive()));
         http.createContext("/ready", exchange -> tell(exchange, isReady()));
-        http.createContext("/whole", exchange -> tell(exchange, isWhole()));
+        http.createContext("/whole", this::whole);
         http.createContext("/add", this::add);
         http.setExecutor(Executors.newCachedThreadPool()); // a probe that waits holds up no other
         http.start();
@@ -106,13 +104,14 @@ public final class CounterMember {
         }
     }
 
-    /** Whether another member may be stopped, as far as this one knows. */
-    private boolean isWhole() {
-        NodeStatus status = node.status();
-        return isReady()
-                && status.peers().connected().size() == members - 1 // it reaches all others
-                && !status.log().rebuilding()
-                && !status.storage().disk().isFull();
+    /** Whether this member can serve, and the cluster could go on without any one of its members. */
+    private void whole(HttpExchange exchange) throws IOException {
+        try {
+            StopSafety safety = node.checkStopSafety(Duration.ofSeconds(2)).join();
+            answer(exchange, safety.isSafe() && isReady() ? 200 : 503, safety);
+        } catch (CompletionException e) {
+            answer(exchange, 503, e);
+        }
     }
 
     private void add(HttpExchange exchange) throws IOException {

@@ -128,7 +128,10 @@ public final class ClientService {
 
     private void onOperate(Client client, ClientMessage.Operate asked, OperatorDesk by) {
         client.operates = true;
-        if (client.caller.equals(Caller.ANYBODY)) {
+        // Members ask each other for their status to find out whether one of them can be stopped.
+        boolean isBetweenMembers = asked.task() == ClientMessage.Operate.Task.STATUS
+                && client.caller.name().startsWith("node/");
+        if (isBetweenMembers || client.caller.equals(Caller.ANYBODY)) {
             by.operate(client.id, asked);
         } else if (room.enter(1, 0)) {
             check.ask(() -> Permission.refusal(client.caller, Action.OPERATE), (refusal, leads, known) -> {

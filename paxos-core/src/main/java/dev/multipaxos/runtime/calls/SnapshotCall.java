@@ -7,10 +7,21 @@ import dev.multipaxos.runtime.loop.Room;
 public final class SnapshotCall extends Call<Long> {
 
     private final int node;
+    private final boolean finishesKeyRotation;
 
     public SnapshotCall(int node, Room room) {
+        this(node, room, false);
+    }
+
+    public SnapshotCall(int node, Room room, boolean finishesKeyRotation) {
         super(room, 0, Long.MAX_VALUE);
         this.node = node;
+        this.finishesKeyRotation = finishesKeyRotation;
+    }
+
+    /** {@return whether the log under old keys is to be deleted even if no snapshot has been restored yet} */
+    public boolean finishesKeyRotation() {
+        return finishesKeyRotation;
     }
 
     @Override

@@ -25,6 +25,7 @@ import dev.multipaxos.runtime.loop.NodeThread;
 import dev.multipaxos.runtime.loop.Room;
 import dev.multipaxos.runtime.loop.TimeSource;
 import dev.multipaxos.runtime.snapshot.Throttle;
+import dev.multipaxos.spi.EncryptionStatus;
 import dev.multipaxos.wire.CatalogCommand;
 import dev.multipaxos.wire.CatalogCommand.Answer;
 import dev.multipaxos.wire.FoundingRecord;
@@ -36,6 +37,7 @@ import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -251,7 +253,13 @@ public final class HostRuntime {
                 parts.room().count(),
                 parts.journal().space(),
                 why == null,
-                why == null ? null : why.cause());
+                why == null ? null : why.cause(),
+                node.security());
+    }
+
+    /** As {@link dev.multipaxos.PaxosHost#finishKeyRotation}. */
+    public CompletableFuture<EncryptionStatus> finishKeyRotation(Duration deadline) {
+        return parts.catalogNode().calls().finishKeyRotation(deadline, parts.storage()::sweepAll);
     }
 
     private static int count(List<GroupStatus> all, Predicate<GroupStatus> which) {

@@ -182,6 +182,11 @@ public final class JournalJob implements Job, Driver.Journal {
         sayLengthy(() -> writer.trim(upTo, keepBytes, below));
     }
 
+    /** Continues the journal under the current key, as {@link DurableStorage#rollJournal} does. */
+    public void roll() {
+        sayLengthy(writer::roll);
+    }
+
     /** Has the storage keep what whoever opens it must be able to read, as {@link DurableStorage#require} does. */
     public void require(Levels levels) {
         sayLengthy(() -> writer.require(levels));

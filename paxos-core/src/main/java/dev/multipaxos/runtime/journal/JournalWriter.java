@@ -67,6 +67,8 @@ public final class JournalWriter {
     private final List<RuntimeRecord> notes = new ArrayList<>(); // appended, not durable yet
     private @Nullable Trim trim; // what is said again for it was appended
     private long restatedFrom;
+    private long
+            oldKeysEnd; // below this position the journal is under old keys, and Retention.keepBytes does not apply
 
     /**
      * Begins behind what was replayed.
@@ -187,6 +189,11 @@ public final class JournalWriter {
         wanted = true;
     }
 
+    /** Continues the journal under the current key, and lets later trims remove all that is under other keys. */
+    void roll() throws StorageException {
+        oldKeysEnd = storage.rollJournal();
+    }
+
     /** Appends a record that no ticket counts. */
     private void restate(@Nullable Record record) throws StorageException {
         if (record != null) {
@@ -219,7 +226,7 @@ public final class JournalWriter {
         durable = appended;
         look();
         if (trim != null) {
-            long keepBytes = Math.max(0, Math.min(trim.keepBytes(), position - trim.below()));
+            long keepBytes = Math.max(0, Math.min(trim.keepBytes(), position - Math.max(trim.below(), oldKeysEnd)));
             storage.trim(group, trim.upTo(), restatedFrom, keepBytes);
             trim = null;
         }

@@ -28,6 +28,7 @@ public final class JournalTrim {
     private boolean due; // the last life ended before it had trimmed
     private long damagedEnd; // a journal position: while anything below is kept, so is damage; 0 if there is none
     private boolean isTight; // the disk has little room
+    private boolean hasRolled; // old segments must go even if they hold no slot
     private long snapshotBytes; // of the last one that was taken in this life
     private long letGoUpTo; // what is held below was let go, and that is logged
 
@@ -121,11 +122,17 @@ public final class JournalTrim {
         isTight = tight;
     }
 
+    /** Continues the journal under the current key. From now on no trim keeps older segments for members that lag. */
+    void roll() {
+        hasRolled = true;
+        storage.roll();
+    }
+
     /** Lets go of all that may go. */
     void trim() {
         long held = isTight ? Long.MAX_VALUE : hold.lowest(storage.writer().position(), snapshotBytes);
         long upTo = Math.min(Math.max(counting, stored), lowestNeeded.applyAsLong(held) - 1);
-        if (upTo > 0) {
+        if (upTo > 0 || (upTo == 0 && hasRolled)) {
             noteLetGo(lowestNeeded.applyAsLong(0), upTo);
             storage.trim(upTo, isTight ? 0 : retention.keepBytes(), damagedEnd);
         }

@@ -7,11 +7,13 @@ import dev.multipaxos.runtime.execution.Applier;
 import dev.multipaxos.runtime.execution.SnapshotRestorer;
 import dev.multipaxos.runtime.journal.JournalWriter;
 import dev.multipaxos.runtime.loop.Ending;
+import dev.multipaxos.spi.EncryptionStatus;
 import dev.multipaxos.spi.SnapshotStore;
 import dev.multipaxos.wire.SnapshotPart;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 
 /**
  * Decides when a snapshot is taken, one at a time. Owned by the event loop.
@@ -65,6 +67,7 @@ public final class Snapshots {
     private boolean borrowing; // this node keeps the log only, and one of a member is to stand for it
     private long begunPosition; // of the journal, when the last attempt began
     private volatile View view;
+    private Supplier<EncryptionStatus> encryption = () -> EncryptionStatus.NONE;
 
     /**
      * Begins.
@@ -106,6 +109,11 @@ public final class Snapshots {
         this.trial = new Trial(self, retention, mayFallBack, proved, job.hasFailed(), begunPosition);
     }
 
+    /** Sets where it finds out whether files under old keys remain. It is called before the loop runs. */
+    public void watchKeys(Supplier<EncryptionStatus> status) {
+        encryption = status;
+    }
+
     /** Looks whether it is time. Once in a few ticks. */
     public void sweep() {
         trim.sweep();
@@ -139,6 +147,10 @@ public final class Snapshots {
 
     /** The application wants one of all that is executed now, and so not the one that is being taken. */
     public void ask(SnapshotCall call) {
+        if (apply.isWitness() && call.finishesKeyRotation()) {
+            retireOldKeysAsWitness(call);
+            return;
+        }
         if (apply.isWitness()) {
             call.fail(
                     apply.executedUpTo(),
@@ -150,10 +162,46 @@ public final class Snapshots {
             call.fail(apply.executedUpTo(), repair.refusal());
             return;
         }
+        if (!retireOldKeys(call.finishesKeyRotation()) && call.finishesKeyRotation()) {
+            call.fail(
+                    apply.executedUpTo(),
+                    new IllegalStateException(
+                            "the log under the old keys must stay, because `restore` has failed or has"
+                                    + " not read all of a snapshot. Correct `writeTo` or `restore`, and restart the node"));
+            return;
+        }
         asked.add(call);
         if (!taking) {
             begin();
         }
+    }
+
+    /**
+     * Lets the snapshot that follows replace all of the journal that is in clear text or under an old key. That gives
+     * up the log as a fallback, so an ordinary snapshot does it only after {@code restore} has worked once.
+     *
+     * @param evenIfUnproved whether to do it although no snapshot has been restored yet
+     * @return false if such a part of the journal has to stay
+     */
+    private boolean retireOldKeys(boolean evenIfUnproved) {
+        if (encryption.get().isRotationFinished()) {
+            return true;
+        }
+        if (!isPartial && (evenIfUnproved || trial.isProved())) {
+            trial.endForKeyRotation();
+        }
+        if (!trial.isOn()) {
+            trim.roll();
+        }
+        return !trial.isOn();
+    }
+
+    /** A witness takes no snapshots. It trims up to the one that it keeps, and asks the leader for a newer one. */
+    private void retireOldKeysAsWitness(SnapshotCall call) {
+        trim.roll();
+        trim.trim();
+        borrowing |= apply.executedUpTo() > view.slot();
+        call.succeed(view.slot());
     }
 
     /** {@return whether the state machine has not got back yet what the disk had lost of the log; any thread} */

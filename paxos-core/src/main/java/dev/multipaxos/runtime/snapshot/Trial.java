@@ -87,6 +87,16 @@ final class Trial {
         end("the disk has little room");
     }
 
+    /** {@return whether {@code restore} has read a whole snapshot since this node started} */
+    boolean isProved() {
+        return proved;
+    }
+
+    /** Ends the trial, unless {@code restore} is known to fail, so that the log under old keys can be deleted. */
+    void endForKeyRotation() {
+        end("a key rotation is being finished");
+    }
+
     /** Ends if too much of the journal lies behind the snapshot that counts. */
     void endIfLong(long position) {
         long usual = retention.snapshotEveryBytes() + retention.keepBytes();

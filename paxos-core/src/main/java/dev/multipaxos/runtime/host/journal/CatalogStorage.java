@@ -3,6 +3,7 @@ package dev.multipaxos.runtime.host.journal;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.spi.DiskSpace;
 import dev.multipaxos.spi.DurableStorage;
+import dev.multipaxos.spi.EncryptionStatus;
 import dev.multipaxos.spi.SnapshotStore;
 import dev.multipaxos.spi.StorageException;
 import org.jspecify.annotations.Nullable;
@@ -109,6 +110,26 @@ record CatalogStorage(SharedJournal journal, DurableStorage storage) implements 
     @Override
     public boolean readsPastCache() {
         return storage.readsPastCache();
+    }
+
+    @Override
+    public EncryptionStatus encryption() {
+        return storage.encryption();
+    }
+
+    @Override
+    public void reloadKeys() throws StorageException {
+        storage.reloadKeys();
+    }
+
+    @Override
+    public long rollJournal() throws StorageException {
+        return journal.roll();
+    }
+
+    @Override
+    public void reencryptSnapshots() throws StorageException {
+        storage.reencryptSnapshots();
     }
 
     @Override

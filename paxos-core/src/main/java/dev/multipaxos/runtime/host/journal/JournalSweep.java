@@ -40,6 +40,7 @@ final class JournalSweep {
     private @Nullable LogCopy copy;
     private boolean isUnderWay;
     private boolean isImpatient; // snapshots have not come, so this sweep waits for no more
+    private boolean isAllRequested; // the next sweep begins at once, and is urgent
     private boolean wasTight; // when the last sweep began
     private long begunPosition;
     private long askedPosition; // when a snapshot was last asked for, or came
@@ -65,6 +66,11 @@ final class JournalSweep {
 
     boolean hasWork() {
         return isUnderWay && (copy != null || !ready.isEmpty() || asked.isEmpty() || mayVisit());
+    }
+
+    /** Requests a sweep that keeps nothing of the journal that was written before it. */
+    void requestAll() {
+        isAllRequested = true;
     }
 
     private boolean mayVisit() {
@@ -120,6 +126,11 @@ final class JournalSweep {
             boolean mayMakeRoom =
                     isTight() && (!wasTight || journal.position() - endedPosition > repeatedBytes + STEP_BYTES);
             urgent = mayMakeRoom ? journal.position() : journal.takeDamage();
+        }
+        if (isAllRequested) {
+            isAllRequested = false;
+            journal.sync();
+            urgent = journal.position();
         }
         if (urgent > 0 || journal.position() - begunPosition >= intervalBytes()) {
             journal.sync();

@@ -175,6 +175,14 @@ public final class SharedJournal {
         }
     }
 
+    /** As {@link DurableStorage#rollJournal}. */
+    long roll() throws StorageException {
+        sync();
+        long oldKeysEnd = storage.rollJournal();
+        position = storage.durablePosition();
+        return oldKeysEnd;
+    }
+
     /** Tells those who wait until their snapshots are durable. */
     void tellDurable() throws StorageException {
         if (!awaiting.isEmpty()) {

@@ -1,0 +1,151 @@
+package dev.multipaxos;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.multipaxos.spi.CertificateStatus;
+import dev.multipaxos.spi.CertificateStatus.Certificate;
+import dev.multipaxos.spi.DiskSpace;
+import dev.multipaxos.spi.EncryptionStatus;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+class StopSafetyTest {
+    private final Map<Integer, NodeStatusBuilder> responding = new TreeMap<>();
+
+    private void cluster(int size, int... down) {
+        List<Integer> members = IntStream.rangeClosed(1, size).boxed().toList();
+        responding.clear();
+        for (int id : members) {
+            responding.put(
+                    id,
+                    NodeStatus.builder()
+                            .node(id)
+                            .leader(1)
+                            .executedSlot(20_000)
+                            .members(members, true)
+                            .quorums(size / 2 + 1, size / 2 + 1)
+                            .connected(members));
+        }
+        IntStream.of(down).forEach(responding::remove);
+    }
+
+    private NodeStatusBuilder member(int id) {
+        return responding.getOrDefault(id, NodeStatus.builder());
+    }
+
+    private void all(Consumer<NodeStatusBuilder> change) {
+        responding.values().forEach(change);
+    }
+
+    private StopSafety safety() {
+        return StopSafety.of(
+                responding.values().stream().map(NodeStatusBuilder::build).toList());
+    }
+
+    @Test
+    void a_majority_must_remain_after_the_stop() {
+        for (int size = 1; size <= 7; size++) {
+            for (int down = 0; down < size; down++) {
+                cluster(
+                        size,
+                        IntStream.range(size - down, size)
+                                .map(index -> index + 1)
+                                .toArray());
+                assertThat(safety().isSafe()).as("%d of %d down", down, size).isEqualTo(size - down - 1 > size / 2);
+            }
+        }
+    }
+
+    @Test
+    void a_member_that_is_down_may_be_stopped_and_an_unknown_id_may_not() {
+        cluster(3, 3);
+        assertThat(safety().isSafeToStop(3)).isTrue();
+        assertThat(safety().isSafeToStop(4)).isFalse();
+        assertThat(safety().toString()).contains("not safe to stop any of [1, 2]", "member 3 is unavailable");
+    }
+
+    @Test
+    void nothing_is_safe_without_a_response() {
+        assertThat(safety().isSafe()).isFalse();
+    }
+
+    @Test
+    void flexible_quorums_count_the_larger_phase() {
+        cluster(5, 5);
+        all(status -> status.quorums(4, 2));
+        assertThat(safety().isSafe()).isFalse();
+        all(status -> status.quorums(2, 4));
+        assertThat(safety().isSafe()).isFalse();
+    }
+
+    @Test
+    void zones_are_counted_in_place_of_members() {
+        cluster(5, 5);
+        all(status ->
+                status.zones(Map.of(1, "a", 2, "a", 3, "a", 4, "b", 5, "c")).quorums(2, 2));
+        assertThat(safety().unsafe()).containsOnlyKeys(4);
+    }
+
+    @Test
+    void the_last_member_with_a_state_machine_must_not_be_stopped() {
+        cluster(3);
+        member(2).ownVersion(Integer.MAX_VALUE);
+        member(3).ownVersion(Integer.MAX_VALUE);
+        assertThat(safety().unsafe()).containsExactly(Map.entry(1, "only witnesses would remain"));
+    }
+
+    @Test
+    void a_member_that_lags_rebuilds_or_has_a_full_disk_does_not_count() {
+        List<Consumer<NodeStatusBuilder>> faults = List.of(
+                status -> status.executedSlot(5),
+                status -> status.rebuilding(true),
+                status -> status.leader(0),
+                status -> status.disk(new DiskSpace(DiskSpace.Level.FULL, 0)));
+        for (Consumer<NodeStatusBuilder> fault : faults) {
+            cluster(3);
+            fault.accept(member(3));
+            assertThat(safety().unavailable()).containsOnlyKeys(3);
+            assertThat(safety().unsafe()).containsOnlyKeys(1, 2);
+        }
+    }
+
+    @Test
+    void the_only_link_between_two_members_must_not_be_stopped() {
+        cluster(3);
+        member(3).connected(List.of(1));
+        assertThat(safety().unsafe()).containsOnlyKeys(1);
+    }
+
+    @Test
+    void nothing_is_safe_during_a_membership_change_that_only_one_member_has_reached() {
+        cluster(5);
+        member(2).executedSlot(20_001).members(List.of(1, 2, 3, 4), false).quorums(3, 3);
+        assertThat(safety().unsafe()).containsOnlyKeys(1, 2, 3, 4).containsValue("a membership change is in progress");
+    }
+
+    @Test
+    void members_of_an_earlier_version_count_if_one_member_reports_the_quorums() {
+        cluster(3);
+        all(status -> status.quorums(0, 0));
+        assertThat(safety().toString()).contains("quorum system is unknown");
+        member(3).quorums(2, 2).executedSlot(19_999);
+        assertThat(safety().isSafe()).isTrue();
+    }
+
+    @Test
+    void a_missing_key_protects_its_member_and_an_expired_certificate_protects_all() {
+        cluster(3);
+        EncryptionStatus missing = new EncryptionStatus("a", 0, 0, List.of("a"), "key 'a' is gone");
+        member(2).security(new SecurityStatus(CertificateStatus.NONE, missing, Instant.EPOCH));
+        assertThat(safety().unsafe()).containsOnlyKeys(2);
+
+        CertificateStatus expired = new CertificateStatus(List.of(new Certificate("CN=b", 0, 1)), "");
+        member(2).security(new SecurityStatus(expired, EncryptionStatus.NONE, Instant.ofEpochMilli(2)));
+        assertThat(safety().unsafe()).containsOnlyKeys(1, 2, 3);
+    }
+}

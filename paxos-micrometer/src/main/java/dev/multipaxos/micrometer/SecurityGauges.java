@@ -1,0 +1,38 @@
+package dev.multipaxos.micrometer;
+
+import dev.multipaxos.SecurityStatus;
+import io.micrometer.core.instrument.Tags;
+import java.time.Instant;
+import java.util.function.Supplier;
+
+/** Registers the gauges for certificates and storage keys, which nodes and hosts have in common. */
+final class SecurityGauges {
+
+    private SecurityGauges() {}
+
+    static void register(Series series, String prefix, Supplier<SecurityStatus> status) {
+        series.gauge(
+                prefix + "certificate.expiry",
+                "seconds",
+                "When the first certificate expires, since 1970; infinite without TLS",
+                Tags.empty(),
+                () -> seconds(status.get()));
+        series.gauge(
+                prefix + "files.unencrypted",
+                null,
+                "Files in clear text in a storage that has a key",
+                Tags.empty(),
+                () -> status.get().encryption().unencryptedFiles());
+        series.gauge(
+                prefix + "files.old.key",
+                null,
+                "Files that need a key other than the current one",
+                Tags.empty(),
+                () -> status.get().encryption().oldKeyFiles());
+    }
+
+    private static double seconds(SecurityStatus status) {
+        Instant expiry = status.certificateExpiry();
+        return expiry == null ? Double.POSITIVE_INFINITY : expiry.getEpochSecond();
+    }
+}

@@ -1,0 +1,148 @@
+package dev.multipaxos.micrometer;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.module.SimpleModule;
+import com.fasterxml.jackson.databind.ser.std.ToStringSerializer;
+import dev.multipaxos.NodeStatus;
+import dev.multipaxos.PaxosHost;
+import dev.multipaxos.SnapshotTransfer;
+import dev.multipaxos.StopSafety;
+import dev.multipaxos.core.Ballot;
+import dev.multipaxos.spi.DiskSpace;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+
+/** Applications serialise the status types with Jackson. The test is in this module because it has Jackson. */
+class StatusJsonTest {
+
+    /** NodeStatus as it was while it was a record. */
+    record Earlier(
+            int node,
+            int group,
+            NodeStatus.Role role,
+            int leader,
+            Ballot ballot,
+            long chosenUpTo,
+            long executedSlot,
+            long clearedUpTo,
+            boolean rebuilding,
+            long snapshotSlot,
+            @Nullable Instant snapshotTime,
+            long durablePosition,
+            DiskSpace disk,
+            boolean readsPastCache,
+            int pendingCalls,
+            long pendingBytes,
+            long memoryBytes,
+            int sessions,
+            List<SnapshotTransfer> transfers,
+            List<Integer> connected,
+            long framesDropped,
+            int port,
+            long storageId,
+            long bootCount,
+            List<Integer> awaitedFounders,
+            @Nullable Throwable failure) {}
+
+    private final ObjectMapper mapper = new ObjectMapper()
+            .registerModule(new SimpleModule()
+                    .addSerializer(Instant.class, ToStringSerializer.instance)
+                    .addSerializer(Duration.class, ToStringSerializer.instance));
+
+    @Test
+    @SuppressWarnings("deprecation") // the constructor of the earlier record
+    void a_node_status_has_the_properties_and_values_of_the_earlier_record() {
+        Ballot ballot = new Ballot(4, 3);
+        Instant time = Instant.ofEpochSecond(9);
+        List<SnapshotTransfer> transfers = List.of(new SnapshotTransfer(1, 2, 3, 4, 5));
+        NodeStatus status = new NodeStatus(
+                1,
+                2,
+                NodeStatus.Role.FOLLOWER,
+                3,
+                ballot,
+                7,
+                6,
+                5,
+                true,
+                8,
+                time,
+                10,
+                DiskSpace.PLENTY,
+                false,
+                11,
+                12,
+                13,
+                14,
+                transfers,
+                List.of(15),
+                16,
+                17,
+                18,
+                19,
+                List.of(20),
+                null);
+        Earlier earlier = new Earlier(
+                1,
+                2,
+                NodeStatus.Role.FOLLOWER,
+                3,
+                ballot,
+                7,
+                6,
+                5,
+                true,
+                8,
+                time,
+                10,
+                DiskSpace.PLENTY,
+                false,
+                11,
+                12,
+                13,
+                14,
+                transfers,
+                List.of(15),
+                16,
+                17,
+                18,
+                19,
+                List.of(20),
+                null);
+
+        assertThat(json(status)).isEqualTo(json(earlier));
+    }
+
+    @Test
+    void health_and_stop_safety_are_serialised_with_their_reasons() {
+        NodeStatus status =
+                NodeStatus.builder().members(List.of(1), true).quorums(1, 1).build();
+
+        assertThat(json(status.health()).at("/problems/0/reason").asText()).isEqualTo("NO_LEADER");
+        assertThat(json(StopSafety.of(List.of(status))).at("/unsafe/1").asText())
+                .contains("quorum");
+    }
+
+    @Test
+    void the_statuses_of_a_host_and_its_groups_are_serialised() {
+        try (PaxosHost host = Sums.host()) {
+            host.create(Sums.TYPE, "alice").join().propose(1L).join();
+
+            assertThat(json(host.status())
+                            .at("/security/encryption/rotationFinished")
+                            .asBoolean())
+                    .isTrue();
+            assertThat(json(host.groups()).at("/0/name").asText()).isEqualTo("alice");
+        }
+    }
+
+    private JsonNode json(Object value) {
+        return mapper.valueToTree(value);
+    }
+}

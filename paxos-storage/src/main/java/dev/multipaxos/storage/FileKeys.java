@@ -1,0 +1,66 @@
+package dev.multipaxos.storage;
+
+import dev.multipaxos.spi.EncryptionStatus;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableSet;
+import java.util.TreeSet;
+import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Records which keys each segment and snapshot uses, from the creation of the file until it is deleted. A snapshot is
+ * recorded under its temporary name, which stays the same when its kind changes. Thread-safe.
+ */
+final class FileKeys {
+
+    /** Stands for clear text in place of a key id, which is never empty. */
+    private static final String CLEAR = "";
+
+    private final Map<String, List<String>> byFile = new ConcurrentHashMap<>();
+
+    void add(Segment segment) {
+        SegmentKeys keys = segment.header.keys();
+        byFile.put(
+                segment.name,
+                keys.copiedUpTo() == 0 ? List.of(id(keys.own())) : List.of(id(keys.copied()), id(keys.own())));
+    }
+
+    void add(SnapshotName snapshot, @Nullable Encryption how) {
+        byFile.put(snapshot.unfinishedFile(), List.of(id(how)));
+    }
+
+    private static String id(@Nullable Encryption how) {
+        return how == null ? CLEAR : how.keyId();
+    }
+
+    /** Forgets a file that no longer holds any data. */
+    void remove(String file) {
+        byFile.remove(file);
+    }
+
+    /** {@return whether some of a file was written with another key than this one; null stands for no key} */
+    boolean usesOtherKey(String file, @Nullable String key) {
+        String wanted = key == null ? CLEAR : key;
+        return byFile.getOrDefault(file, List.of()).stream().anyMatch(id -> !id.equals(wanted));
+    }
+
+    /** {@return the ids of the keys that the files need} */
+    NavigableSet<String> needed() {
+        NavigableSet<String> needed = new TreeSet<>();
+        byFile.values().forEach(needed::addAll);
+        needed.remove(CLEAR);
+        return needed;
+    }
+
+    EncryptionStatus status(@Nullable String currentKey, String problem) {
+        String current = currentKey == null ? CLEAR : currentKey;
+        int unencrypted = 0;
+        int oldKey = 0;
+        for (List<String> ids : byFile.values()) {
+            unencrypted += currentKey != null && ids.contains(CLEAR) ? 1 : 0;
+            oldKey += ids.stream().anyMatch(id -> !id.equals(CLEAR) && !id.equals(current)) ? 1 : 0;
+        }
+        return new EncryptionStatus(current, unencrypted, oldKey, List.copyOf(needed()), problem);
+    }
+}
