@@ -58,8 +58,9 @@ final class Defaults {
                         value(found("Scrubber", "DAILY = new Schedule\\((.+?), .+?\\);")),
                         value(found("Scrubber", "DAILY = new Schedule\\(.+?, (.+?)\\);")));
             case "withSpaceWatermarks" ->
-                List.of(found("Options", "DEFAULT = new Options\\(\\w+\\.\\w+, (0, 0), ")
+                List.of(found("Options", "DEFAULT =\\s+new Options\\(\\w+\\.\\w+, (0, 0), ")
                         .replace("0, 0", "by the volume"));
+            case "withEncryptionRequired" -> List.of(found("Options", "DAILY, null, (\\w+)\\)"));
             default -> throw new IllegalArgumentException("nothing is known here of FileStorage." + setting);
         };
     }

@@ -87,8 +87,8 @@ final class SnapshotMutants {
                                 "FileSnapshots",
                                 "SNAPSHOT_NAME_NOT_SYNCED",
                                 "a snapshot counts before its name is durable",
-                                "            disk.syncDirectory();\n        } catch (IOException e) {\n            delete(name.file());",
-                                "            disk.list();\n        } catch (IOException e) {\n            delete(name.file());")
+                                "            disk.syncDirectory();\n        } catch (IOException e) {\n            delete(name);",
+                                "            disk.list();\n        } catch (IOException e) {\n            delete(name);")
                         .foundBy("storage.SnapshotCrashTest.small_snapshots_replace_each_other"));
     }
 
