@@ -18,16 +18,28 @@ final class FileKeys {
     private static final String CLEAR = "";
 
     private final Map<String, List<String>> byFile = new ConcurrentHashMap<>();
+    private final boolean isEnabled;
+
+    /** A storage without keys has nothing to report, so it records nothing. */
+    FileKeys(boolean isEnabled) {
+        this.isEnabled = isEnabled;
+    }
 
     void add(Segment segment) {
         SegmentKeys keys = segment.header.keys();
-        byFile.put(
+        put(
                 segment.name,
                 keys.copiedUpTo() == 0 ? List.of(id(keys.own())) : List.of(id(keys.copied()), id(keys.own())));
     }
 
     void add(SnapshotName snapshot, @Nullable Encryption how) {
-        byFile.put(snapshot.unfinishedFile(), List.of(id(how)));
+        put(snapshot.unfinishedFile(), List.of(id(how)));
+    }
+
+    private void put(String file, List<String> ids) {
+        if (isEnabled) {
+            byFile.put(file, ids);
+        }
     }
 
     private static String id(@Nullable Encryption how) {

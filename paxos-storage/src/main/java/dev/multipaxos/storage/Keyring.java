@@ -53,7 +53,7 @@ final class Keyring {
     private final Executor background;
     private final AtomicBoolean asking = new AtomicBoolean(); // in the background
     private final Map<String, SecretKey> known = new ConcurrentHashMap<>(); // by id
-    private final FileKeys files = new FileKeys();
+    private final FileKeys files;
     private final Object reloading = new Object();
     private volatile long askedNanos = System.nanoTime();
     private volatile String problem = ""; // why the last reload failed
@@ -71,6 +71,7 @@ final class Keyring {
     Keyring(@Nullable StorageKeys source, boolean required, String path, Executor background) {
         this.source = source;
         this.required = required;
+        this.files = new FileKeys(source != null);
         this.path = path;
         this.background = background;
     }
@@ -97,10 +98,13 @@ final class Keyring {
 
     private @Nullable String ask(StorageKeys keys) throws StorageException {
         String id;
+        boolean wasInterrupted = Thread.currentThread().isInterrupted();
         try {
             id = keys.current();
         } catch (IOException | RuntimeException e) {
             throw Failures.keysUnread(path, "it cannot be told which one is for new files", e);
+        } finally {
+            clearInterruptUnless(wasInterrupted);
         }
         if (id == null && required) {
             throw Failures.keysUnread(
@@ -294,10 +298,13 @@ final class Keyring {
     /** Asks for a key. It is the one that counts from now on, unless there was one. */
     private @Nullable SecretKey fetch(StorageKeys keys, String id) throws StorageException {
         SecretKey key;
+        boolean wasInterrupted = Thread.currentThread().isInterrupted();
         try {
             key = keys.key(id);
         } catch (IOException | RuntimeException e) {
             throw Failures.keysUnread(path, "key '" + id + "' cannot be got", e);
+        } finally {
+            clearInterruptUnless(wasInterrupted);
         }
         if (key == null) {
             return null;
@@ -327,6 +334,13 @@ final class Keyring {
             throw new IllegalStateException("key '" + how.keyId() + "' was there");
         }
         return new SecretKeySpec(derived(key, how.salt().toArray(), FOR_CONTENT), "AES");
+    }
+
+    /** An interrupt flag that the application's code has left set would close the next file that is used. */
+    private static void clearInterruptUnless(boolean wasInterrupted) {
+        if (!wasInterrupted) {
+            Thread.interrupted();
+        }
     }
 
     private static Bytes proof(SecretKey key, byte[] salt) {
