@@ -46,11 +46,11 @@ final class Batches {
             for (List<Cell> cells : outcome.rows()) {
                 Row row = Row.newBuilder().addAllCells(cells).build();
                 bytes += row.getSerializedSize();
+                if (bytes > ANSWER_BYTES) {
+                    throw new SqlException.Refused("the rows that the batch gives have more than " + ANSWER_BYTES
+                            + " bytes: ask for fewer at a time, with LIMIT and WHERE id > the last one");
+                }
                 result.addRows(row);
-            }
-            if (bytes > ANSWER_BYTES) {
-                throw new SqlException.Refused("the rows that the batch gives have more than " + ANSWER_BYTES
-                        + " bytes: ask for fewer at a time, with LIMIT and WHERE id > the last one");
             }
             check(statement, outcome, results.size());
             results.add(result.build());

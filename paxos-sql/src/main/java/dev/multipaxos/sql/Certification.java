@@ -10,15 +10,20 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Decides in the order of the log whether a transaction may take effect, and lets it. Every member comes to the same
  * answer, since all that it looks at is replicated: the command, the rows, the schema, and when tables changed last.
  */
 final class Certification {
+    private static final Logger LOG = LoggerFactory.getLogger(Certification.class);
+
     private final Statements statements;
     private final LastChanges lastChanges;
     private final Moments moments;
+    private long reportedSchema;
 
     Certification(Statements statements, LastChanges lastChanges, Moments moments) {
         this.statements = statements;
@@ -33,31 +38,58 @@ final class Certification {
      */
     Answer execute(long slot, Schema schema, Commit commit) throws SQLException {
         if (commit.getSchema() != schema.number()) {
+            reportMissingMigration(slot, schema, commit);
             return conflict("the schema has changed");
         }
         String problem = problem(schema, commit);
         if (problem != null) {
             return refused(problem);
         }
-        // All of this comes before the first write, since each write changes what later steps would be compared with.
+        try {
+            String conflict = findConflict(schema, commit);
+            if (conflict != null) {
+                return conflict(conflict);
+            }
+        } catch (SQLException e) {
+            return refused(e);
+        }
+        return write(slot, schema, commit.getStepsList());
+    }
+
+    /** This runs before the first write, since each write changes what later steps would be compared with. */
+    private @Nullable String findConflict(Schema schema, Commit commit) throws SQLException {
         for (int table : commit.getReliedOnList()) {
             if (lastChanges.of(schema.tables().get(table)) > commit.getBaseSlot()) {
-                return conflict("something in " + schema.tables().get(table).name() + " has changed");
+                return "something in " + schema.tables().get(table).name() + " has changed";
             }
         }
         for (Step step : commit.getStepsList()) {
             Table table = schema.tables().get(step.getTable());
             if (!step.getBefore().isEmpty() && !isAsBefore(table, step)) {
-                return conflict(table.describe(step.getKey()) + " has changed");
+                return table.describe(step.getKey()) + " has changed";
             }
         }
         for (Sequence sequence : commit.getSequencesList()) {
             Table table = schema.tables().get(sequence.getTable());
             if (Sequences.last(statements, table) != sequence.getLast()) {
-                return conflict(table.name() + " has given the same key to others");
+                return table.name() + " has given the same key to others";
             }
         }
-        return write(slot, schema, commit.getStepsList());
+        return null;
+    }
+
+    /** A transaction follows the migrations that its member had applied, so this member should have them, too. */
+    private void reportMissingMigration(long slot, Schema schema, Commit commit) {
+        if (commit.getSchema() > schema.number() && commit.getSchema() != reportedSchema) {
+            reportedSchema = commit.getSchema();
+            LOG.error(
+                    "members differ: the transaction in slot {} ran after {} migrations, but this member has applied {}."
+                            + " Compare the table paxos_migration on all members, and replace the members that differ"
+                            + " from the majority",
+                    slot,
+                    commit.getSchema(),
+                    schema.number());
+        }
     }
 
     /** A member's rehearsal makes no such command; a client of its own making might. */
@@ -100,7 +132,14 @@ final class Certification {
     }
 
     private Answer write(long slot, Schema schema, List<Step> steps) throws SQLException {
-        boolean several = steps.size() > 1; // one statement is all or nothing by itself
+        // One row is all or nothing by itself. A cascade that fails need not be.
+        boolean several = steps.size() > 1
+                || steps.stream()
+                        .anyMatch(step -> step.getDeleted()
+                                && !schema.tables()
+                                        .get(step.getTable())
+                                        .followers()
+                                        .isEmpty());
         if (several) {
             statements.run("SAVEPOINT paxos_steps");
         }
@@ -110,14 +149,12 @@ final class Certification {
                 moments.reached("a step is written");
             }
         } catch (SQLException e) {
-            if (!Connections.isConstraint(e)) {
-                throw e;
-            }
+            Answer refusal = refused(e);
             if (several) {
                 statements.run("ROLLBACK TO paxos_steps");
                 statements.run("RELEASE paxos_steps");
             }
-            return refused(Connections.says(e));
+            return refusal;
         }
         if (several) {
             statements.run("RELEASE paxos_steps");
@@ -152,11 +189,25 @@ final class Certification {
         for (int i = 0; i < key.size(); i++) {
             Cells.bind(statement, values.size() + i + 1, key.get(i));
         }
-        statement.executeUpdate();
+        try {
+            statement.executeUpdate();
+        } catch (SQLException e) {
+            statements.forget(sql);
+            throw e;
+        }
+        statement.clearParameters(); // the cached statement would keep the values in the heap
     }
 
     private static Answer conflict(String what) {
         return Answer.newBuilder().setConflict(what).build();
+    }
+
+    /** Turns an error that every member gets into the result, and throws any other. */
+    private static Answer refused(SQLException e) throws SQLException {
+        if (!Connections.isDeterministic(e)) {
+            throw e;
+        }
+        return refused(Connections.isConstraint(e) ? Connections.says(e) : Connections.saysBriefly(e));
     }
 
     private static Answer refused(String why) {

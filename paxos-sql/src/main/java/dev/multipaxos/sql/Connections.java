@@ -15,7 +15,12 @@ import org.sqlite.SQLiteException;
 /** How connections to a database file are opened, and what SQLite's errors mean. */
 final class Connections {
     private static final int CACHE_KIB = 32 << 10;
+    private static final int MESSAGE_CHARS = 2_000;
     static final int BUSY_MILLIS = 10_000; // while another connection repairs the file after a crash
+
+    /** The messages of SQLITE_ERROR that depend on the member's build of SQLite. */
+    private static final List<String> LOCAL_ERRORS =
+            List.of("no such function", "unknown function", "no such collation", "no such module");
 
     private Connections() {}
 
@@ -37,7 +42,15 @@ final class Connections {
         config.setJournalMode(SQLiteConfig.JournalMode.OFF);
         config.setSynchronous(SQLiteConfig.SynchronousMode.OFF);
         config.enforceForeignKeys(false); // children may come before their parents
-        return open(file, config);
+        Connection connection = open(file, config);
+        // The rows were checked when they were written. A CHECK that was added later may fail for them now.
+        run(connection, "PRAGMA ignore_check_constraints=ON");
+        return connection;
+    }
+
+    /** {@return a connection to a new, empty database in memory} */
+    static Connection inMemory() throws SQLException {
+        return config().createConnection("jdbc:sqlite::memory:");
     }
 
     /** {@return a connection that can only read} */
@@ -68,9 +81,20 @@ final class Connections {
 
     /** {@return the rows that a query gives on a connection for reading} */
     static List<SqlRow> query(Connection connection, String sql, List<Cell> arguments) throws SQLException {
+        HeapBudget heap = new HeapBudget();
+        heap.checkStatement(sql);
         Permitted.inTransaction(sql);
+        heap.limitValues(connection);
         try (PreparedStatement statement = connection.prepareStatement(sql)) {
-            return Outcome.of(sql, statement, arguments, null).checked(true).toRows();
+            return Outcome.of(sql, statement, arguments, heap, heap::add)
+                    .checked(true)
+                    .toRows();
+        } catch (SQLException e) {
+            throw isTooBig(e) ? new SQLException(heap.valueTooLarge(), e) : e;
+        } finally {
+            if (!connection.isClosed()) {
+                HeapBudget.unlimitValues(connection);
+            }
         }
     }
 
@@ -95,8 +119,43 @@ final class Connections {
         return primaryCode(failure) == SQLiteErrorCode.SQLITE_ERROR.code || !(failure instanceof SQLiteException);
     }
 
+    /**
+     * {@return whether every member gets this error from the same statement on the same rows} Only such an error may
+     * become the result of a command. The disk, memory, locks, the driver and the features that SQLite was built with
+     * belong to one member.
+     */
+    static boolean isDeterministic(SQLException failure) {
+        return isStatementError(failure) && LOCAL_ERRORS.stream().noneMatch(says(failure)::startsWith);
+    }
+
+    /** {@return whether SQLite rejected the statement or its values, as it does on all members with the same build} */
+    static boolean isStatementError(SQLException failure) {
+        return failure instanceof SQLiteException && (isMistake(failure) || isConstraint(failure) || isTooBig(failure));
+    }
+
+    static boolean isTooBig(SQLException failure) {
+        return primaryCode(failure) == SQLiteErrorCode.SQLITE_TOOBIG.code;
+    }
+
+    /** {@return whether the content of the database file is the cause} */
+    static boolean isCorruption(SQLException failure) {
+        return primaryCode(failure) == SQLiteErrorCode.SQLITE_CORRUPT.code
+                || primaryCode(failure) == SQLiteErrorCode.SQLITE_NOTADB.code;
+    }
+
+    /** {@return whether ROLLBACK failed because SQLite had rolled the transaction back after an earlier error} */
+    static boolean isRolledBackAlready(SQLException failure) {
+        return says(failure).contains("no transaction is active");
+    }
+
     private static int primaryCode(SQLException failure) {
         return failure instanceof SQLiteException of ? of.getResultCode().code & 0xff : failure.getErrorCode() & 0xff;
+    }
+
+    /** {@return {@link #says}, shortened: SQLite quotes values of any length in some messages} */
+    static String saysBriefly(SQLException failure) {
+        String message = says(failure);
+        return message.length() > MESSAGE_CHARS ? message.substring(0, MESSAGE_CHARS) + "…" : message;
     }
 
     /** {@return what SQLite says, without the names of its codes} */

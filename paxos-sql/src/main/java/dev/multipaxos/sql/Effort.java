@@ -3,65 +3,135 @@ package dev.multipaxos.sql;
 import dev.multipaxos.sql.proto.SqlProto.Cell;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 import org.sqlite.ProgressHandler;
 
 /**
- * Bounds what a transaction may do while the member executes no commands. It counts what SQLite does, and not time, so
- * that a busy machine refuses nothing that another one takes.
+ * Bounds the work of a transaction's trial run, during which the member executes no commands. The main limits count
+ * what SQLite does, so that a busy machine accepts what an idle one accepts. One instruction can process megabytes, so
+ * generous limits on time and disk space back them up. No limit applies to a command in the log.
  */
 final class Effort extends ProgressHandler {
-    private static final int INSTRUCTIONS =
-            10_000; // of SQLite's virtual machine, between two calls: a tenth of a millisecond or so
-    private static final int CALLS_MAX = 2_000;
+    private static final int INSTRUCTIONS = 200; // of SQLite's virtual machine, between two calls of progress()
+    private static final int CALLS_MAX = 100_000;
     private static final int STATEMENTS_MAX = 100_000;
+    private static final long NANOS_MAX = TimeUnit.SECONDS.toNanos(10); // inside statements
+    private static final long DISK_CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
-    private static final long BYTES_MAX = 64 << 20; // of values that are in the heap until the transaction ends
+    private static final int BYTES_MAX = 64 << 20; // of values that are in the heap until the transaction ends
     private static final int VALUE_BYTES = 40; // of an object, besides what is in it
 
+    private final Connection connection;
+    private final long heapBytes;
+    private final LongSupplier nanoTime;
+    private final LongSupplier freeDiskBytes;
+
+    private boolean limited;
+    private HeapBudget heap;
     private int calls;
     private long bytes;
     private int statements;
-    private boolean limited;
+    private long usedNanos;
+    private long lastNanos;
+    private long nextDiskCheckNanos; // compared with usedNanos
+    private long minFreeDiskBytes; // negative before the first check
+    private boolean fillsDisk;
 
-    Effort(Connection connection) throws SQLException {
+    Effort(Connection connection, long heapBytes, LongSupplier nanoTime, LongSupplier freeDiskBytes)
+            throws SQLException {
+        this.connection = connection;
+        this.heapBytes = heapBytes;
+        this.nanoTime = nanoTime;
+        this.freeDiskBytes = freeDiskBytes;
+        this.heap = new HeapBudget(heapBytes, BYTES_MAX);
         setHandler(connection, INSTRUCTIONS, this);
     }
 
-    void limit(boolean begins) {
-        limited = begins;
+    /** Starts to limit a transaction. */
+    void limit() throws SQLException {
+        heap = new HeapBudget(heapBytes, BYTES_MAX);
+        heap.limitValues(connection);
+        limited = true;
         calls = 0;
         bytes = 0;
         statements = 0;
+        usedNanos = 0;
+        nextDiskCheckNanos = DISK_CHECK_NANOS;
+        minFreeDiskBytes = -1;
+        fillsDisk = false;
     }
 
-    /** Another statement begins. */
-    void begin() {
+    void unlimit() throws SQLException {
+        limited = false;
+        HeapBudget.unlimitValues(connection);
+    }
+
+    HeapBudget heap() {
+        return heap;
+    }
+
+    void beginStatement() {
         if (++statements > STATEMENTS_MAX) {
             throw new SqlException.Refused("a transaction may run " + STATEMENTS_MAX
                     + " statements at most, since the member executes no commands meanwhile: cut it into several");
         }
+        String exceeded = exceeded();
+        if (exceeded != null) {
+            throw new SqlException.Failed(exceeded, null);
+        }
+        lastNanos = nanoTime.getAsLong();
     }
 
-    /** Values of a row have come out of SQLite. */
-    void take(List<Cell> row) throws SQLException {
-        for (Cell value : row) {
-            bytes += VALUE_BYTES
-                    + (value.hasText()
-                            ? value.getText().length()
-                            : value.getBlob().size());
-        }
+    void endStatement() {
+        countTime();
+    }
+
+    private void countTime() {
+        long nowNanos = nanoTime.getAsLong();
+        usedNanos += nowNanos - lastNanos;
+        lastNanos = nowNanos;
+    }
+
+    /** Counts a value that was copied from SQLite to the heap. */
+    void add(Cell value) throws SQLException {
+        bytes += VALUE_BYTES
+                + (value.hasText() ? value.getText().length() : value.getBlob().size());
         if (bytes > BYTES_MAX) {
             throw new SQLException("more than " + BYTES_MAX + " bytes of rows");
         }
+        heap.add(value);
     }
 
-    boolean isSpent() {
-        return calls > CALLS_MAX || bytes > BYTES_MAX;
+    /** {@return the message for the limit that the transaction has exceeded; null if there is none} */
+    @Nullable
+    String exceeded() {
+        if (calls > CALLS_MAX || bytes > BYTES_MAX || usedNanos > NANOS_MAX) {
+            return "the transaction does more than a member can do between two commands: read or change less at a"
+                    + " time, with an index if one is missing, or use read(…), which holds up nobody";
+        } else if (fillsDisk) {
+            return "half of the member's free disk space was used up while the transaction ran: sort or change fewer"
+                    + " rows at a time";
+        }
+        return heap.isSpent() ? heap.rowsTooLarge() : null;
     }
 
     @Override
     protected int progress() {
-        return limited && ++calls > CALLS_MAX ? 1 : 0;
+        if (!limited) {
+            return 0;
+        }
+        calls++;
+        countTime();
+        if (usedNanos >= nextDiskCheckNanos) {
+            nextDiskCheckNanos = usedNanos + DISK_CHECK_NANOS;
+            long freeBytes = freeDiskBytes.getAsLong();
+            if (minFreeDiskBytes < 0) {
+                minFreeDiskBytes = freeBytes / 2;
+            }
+            fillsDisk = freeBytes < minFreeDiskBytes;
+        }
+        return exceeded() == null ? 0 : 1;
     }
 }

@@ -7,6 +7,7 @@ import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -77,14 +78,10 @@ final class Migrations {
     Migrate rehearse(String id, List<String> wanted, Schema schema) {
         try {
             dropTriggers(schema);
-            List<Schema.Created> ofLibrary = Schema.ofLibrary(statements.connection());
-            for (String sql : wanted) {
-                change(sql);
-            }
-            if (!Schema.ofLibrary(statements.connection()).equals(ofLibrary)) { // SQLite takes texts for names, too
-                throw new SqlException.Refused("names that begin with " + Schema.RESERVED + " are the library's");
-            }
-            Replicable.check(statements.connection(), Schema.read(statements.connection(), schema.number() + 1));
+            MigrationTrial.run(statements.connection(), wanted);
+            Schema changed = Schema.read(statements.connection(), schema.number() + 1);
+            Replicable.check(statements.connection(), changed);
+            createTriggers(changed); // every member must be able to do this
             return Migrate.newBuilder()
                     .setId(id)
                     .setSchema(schema.number())
@@ -97,17 +94,6 @@ final class Migrations {
         }
     }
 
-    private void change(String sql) {
-        try {
-            Connections.run(statements.connection(), sql);
-        } catch (SQLException e) {
-            String message = Connections.says(e) + " (" + SqlText.shown(sql) + ")";
-            throw Connections.isConstraint(e)
-                    ? new SqlException.Constraint(message, e)
-                    : new SqlException.Failed(message, e);
-        }
-    }
-
     /**
      * Carries a migration out that is in the log.
      *
@@ -115,7 +101,7 @@ final class Migrations {
      * @throws SQLException if this member's database fails; that is nobody else's answer, so the node must stop
      * @throws IllegalStateException if this member's SQLite understands it otherwise than the one that tried it out
      */
-    Answer execute(long slot, Schema schema, Migrate migration) throws SQLException {
+    Answer execute(long slot, Instant logTime, Schema schema, Migrate migration) throws SQLException {
         Migrate done = done(migration.getId());
         if (done != null) {
             return Answer.newBuilder().setDone(done).build();
@@ -124,7 +110,7 @@ final class Migrations {
         }
         statements.clear(); // what is prepared would stand in the way of a table that goes
         Connections.run(statements.connection(), "SAVEPOINT paxos_migration_steps");
-        String problem = problem(schema, migration);
+        String problem = problem(schema, migration, logTime);
         if (problem != null) {
             Connections.run(statements.connection(), "ROLLBACK TO paxos_migration_steps");
             Connections.run(statements.connection(), "RELEASE paxos_migration_steps");
@@ -138,34 +124,61 @@ final class Migrations {
     }
 
     /** {@return why every member refuses the migration; null if it is carried out} */
-    private @Nullable String problem(Schema schema, Migrate migration) throws SQLException {
-        Connection connection = statements.connection();
+    private @Nullable String problem(Schema schema, Migrate migration, Instant logTime) throws SQLException {
         dropTriggers(schema);
         for (String sql : migration.getStatementsList()) {
             if (!Permitted.isSchemaChange(sql)) {
                 return "this changes no schema (" + SqlText.shown(sql) + ")";
             }
-            try (PreparedStatement statement = prepare(migration, sql)) {
-                statement.execute();
-            } catch (SQLException e) {
-                if (!Connections.isConstraint(e) && !Connections.isMistake(e)) {
-                    throw e;
-                }
-                return Connections.says(e); // it depends on the rows, which are the same on every member
+            String problem = apply(migration, sql, logTime);
+            if (problem != null) {
+                return problem;
             }
         }
-        if (!Schema.digest(connection).equals(migration.getDigest())) {
+        if (!Schema.digest(statements.connection()).equals(migration.getDigest())) {
             return differs(migration, "makes another schema", null);
         }
         return null;
     }
 
-    /** The schema is that for which the statement could be prepared where it was tried out. */
-    private PreparedStatement prepare(Migrate migration, String sql) throws SQLException {
+    /** {@return why every member refuses the statement; null if it was executed} */
+    private @Nullable String apply(Migrate migration, String sql, Instant logTime) throws SQLException {
+        Connection connection = statements.connection();
+        PreparedStatement statement;
         try {
-            return statements.connection().prepareStatement(sql);
+            statement = connection.prepareStatement(sql);
+        } catch (SQLException e) { // the trial run prepared it on the same schema
+            if (!Connections.isStatementError(e)) {
+                throw e;
+            }
+            return differs(migration, "cannot be carried out: " + Connections.saysBriefly(e), e);
+        }
+        try (statement) {
+            AddedCheck check = AddedCheck.of(SqlText.statements(sql).get(0));
+            if (check == null) {
+                statement.execute();
+            } else if (check.isViolated(connection, logTime)) {
+                return "constraint failed"; // SQLite's message
+            } else {
+                add(check, statement);
+            }
+            return null;
         } catch (SQLException e) {
-            throw new SQLException(differs(migration, "cannot be carried out: " + Connections.says(e), e), e);
+            if (!Connections.isDeterministic(e)) {
+                throw e;
+            }
+            return Connections.says(e); // it depends on the rows, which are the same on every member
+        }
+    }
+
+    private void add(AddedCheck check, PreparedStatement statement) throws SQLException {
+        try {
+            statement.execute();
+        } catch (SQLException e) {
+            if (!Connections.isDeterministic(e)) {
+                throw e;
+            }
+            check.addUnchecked(statements.connection()); // SQLite has used this member's clock
         }
     }
 

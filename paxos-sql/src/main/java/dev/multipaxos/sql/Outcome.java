@@ -7,7 +7,6 @@ import java.sql.ResultSetMetaData;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 
 /**
  * What a statement did.
@@ -19,12 +18,19 @@ import org.jspecify.annotations.Nullable;
  */
 record Outcome(String sql, long changed, List<String> columns, List<List<Cell>> rows) {
 
+    /** Counts each value of a result, and throws when there are too many. */
+    interface ValueCounter {
+        void add(Cell value) throws SQLException;
+    }
+
     /**
      * Runs a statement to its end.
      *
-     * @param effort counts what it gives; null if that may be as much as there is room for
+     * @param heap is charged for the rows and the names of the columns
+     * @param values is charged for each value before the next one is read
      */
-    static Outcome of(String sql, PreparedStatement statement, List<Cell> arguments, @Nullable Effort effort)
+    static Outcome of(
+            String sql, PreparedStatement statement, List<Cell> arguments, HeapBudget heap, ValueCounter values)
             throws SQLException {
         int wanted = statement.getParameterMetaData().getParameterCount();
         if (wanted != arguments.size()) {
@@ -41,13 +47,18 @@ record Outcome(String sql, long changed, List<String> columns, List<List<Cell>> 
             ResultSetMetaData described = found.getMetaData();
             List<String> columns = new ArrayList<>();
             for (int column = 1; column <= described.getColumnCount(); column++) {
-                columns.add(described.getColumnLabel(column));
+                String name = described.getColumnLabel(column);
+                heap.addColumnName(name);
+                columns.add(name);
             }
             List<List<Cell>> rows = new ArrayList<>();
             while (found.next()) {
-                List<Cell> row = Cells.readRow(found, columns.size());
-                if (effort != null) {
-                    effort.take(row);
+                heap.addRow();
+                List<Cell> row = new ArrayList<>(columns.size());
+                for (int column = 1; column <= columns.size(); column++) {
+                    Cell value = Cells.read(found, column);
+                    values.add(value);
+                    row.add(value);
                 }
                 rows.add(row);
             }

@@ -48,7 +48,9 @@ final class Recorder extends Function {
     /** {@return what changed since {@link #begin}, in that order} */
     List<ChangedRow> end() {
         effort = null;
-        return List.copyOf(rows);
+        List<ChangedRow> changed = List.copyOf(rows);
+        backTo(0); // the rows must not stay in the heap until the next transaction
+        return changed;
     }
 
     int count() {
@@ -68,12 +70,14 @@ final class Recorder extends Function {
         }
         int arguments = args();
         for (int i = 3; i < arguments; i++) {
-            cells.add(cell(i));
+            Cell value = cell(i);
+            effort.add(value);
+            cells.add(value);
         }
         if (value_int(2) == 0) {
             return; // more of this row follows
         }
-        effort.take(cells);
+        effort.heap().addChangedRow();
         int before = value_int(1);
         rows.add(new ChangedRow(value_int(0), cells.subList(0, before), cells.subList(before, cells.size())));
         cells = new ArrayList<>();

@@ -8,6 +8,8 @@ import java.util.List;
 import java.util.Set;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.sqlite.SQLiteConnection;
 import org.sqlite.core.DB;
 
@@ -16,6 +18,10 @@ import org.sqlite.core.DB;
  * of it back; the rows that {@link Recorder} heard of are what the members then agree on.
  */
 final class Rehearsal implements Sql {
+    private static final Logger LOG = LoggerFactory.getLogger(Rehearsal.class);
+    private static final int CACHED_BYTES_MAX = 16 << 10;
+    private static final int OBJECT_BYTES = 40;
+
     private final Thread thread = Thread.currentThread();
     private final Statements statements;
     private final Recorder recorder;
@@ -118,12 +124,14 @@ final class Rehearsal implements Sql {
     /** Runs a statement, and has its caller look at what came of it. */
     <T> T run(String sql, List<Cell> arguments, Function<Outcome, T> caller) {
         check();
-        effort.begin();
+        effort.beginStatement();
         PreparedStatement statement = prepare(sql);
         int reported = recorder.count();
+        boolean keep = false;
         try {
             long before = database.total_changes();
-            Outcome outcome = Outcome.of(sql, statement, arguments, effort);
+            Outcome outcome = Outcome.of(sql, statement, arguments, effort.heap(), effort::add);
+            keep = isSmall(outcome, arguments);
             if (database.total_changes() - before > recorder.count() - reported) {
                 failure = SqlText.shown(sql);
                 throw new SqlException.Refused(
@@ -141,27 +149,46 @@ final class Rehearsal implements Sql {
             throw e;
         } catch (SQLException e) {
             recorder.backTo(reported);
-            forget(sql, e);
             throw failed(sql, e);
+        } finally {
+            effort.endStatement();
+            if (!keep) {
+                forget(sql);
+            }
         }
+    }
+
+    /** A cached statement keeps its text, its last arguments and the names of its columns in the heap. */
+    private static boolean isSmall(Outcome outcome, List<Cell> arguments) {
+        long size = outcome.sql().length();
+        for (Cell argument : arguments) {
+            size += OBJECT_BYTES
+                    + argument.getText().length()
+                    + argument.getBlob().size();
+        }
+        for (String column : outcome.columns()) {
+            size += OBJECT_BYTES + column.length();
+        }
+        return size <= CACHED_BYTES_MAX;
     }
 
     private PreparedStatement prepare(String sql) {
         if (!statements.has(sql)) {
+            effort.heap().checkStatement(sql);
             Permitted.inTransaction(sql);
         }
         try {
             return statements.get(sql);
         } catch (SQLException e) {
-            throw new SqlException.Failed(Connections.says(e) + " (" + SqlText.shown(sql) + ")", e);
+            throw new SqlException.Failed(describe(e) + " (" + SqlText.shown(sql) + ")", e);
         }
     }
 
-    private void forget(String sql, SQLException because) {
+    private void forget(String sql) {
         try {
             statements.forget(sql);
         } catch (SQLException e) {
-            because.addSuppressed(e);
+            LOG.debug("cannot close the statement {}", SqlText.shown(sql), e);
         }
     }
 
@@ -170,13 +197,18 @@ final class Rehearsal implements Sql {
         if (Connections.isConstraint(e)) {
             return new SqlException.Constraint(Connections.says(e) + shown, e);
         }
-        String says = effort.isSpent()
-                ? "the transaction does more than a member can do between two commands: read or change less at a time, with an index if"
-                        + " one is missing, or use read(…), which holds up nobody"
-                : Connections.says(e);
+        String says = describe(e);
         if (!(Connections.isMistake(e) && SqlText.statements(sql).get(0).verb().equals("SELECT"))) {
             failure = says + shown;
         }
         return new SqlException.Failed(says + shown, e);
+    }
+
+    private String describe(SQLException e) {
+        String exceeded = effort.exceeded();
+        if (exceeded != null) {
+            return exceeded;
+        }
+        return Connections.isTooBig(e) ? effort.heap().valueTooLarge() : Connections.saysBriefly(e);
     }
 }

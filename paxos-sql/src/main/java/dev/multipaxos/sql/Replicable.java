@@ -5,23 +5,9 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
-import java.util.Set;
 
 /** Finds what a schema has that would let members differ, or change rows that nobody reports. */
 final class Replicable {
-    private static final Set<String> CHANGING_FUNCTIONS = Set.of(
-            "random",
-            "randomblob",
-            "changes",
-            "total_changes",
-            "last_insert_rowid",
-            "sqlite_version",
-            "sqlite_source_id",
-            SqlFunctions.NEW_ID);
-
-    private static final Set<String> CHANGING_WORDS = Set.of("current_time", "current_date", "current_timestamp");
-
     private Replicable() {}
 
     /**
@@ -67,44 +53,40 @@ final class Replicable {
                     "table " + table.name()
                             + " has a foreign key that is INITIALLY DEFERRED: leave that out, and insert parents before their children");
         }
-        List<Token> tokens = statement.tokens();
-        for (int i = 0; i < tokens.size(); i++) {
-            if (tokens.get(i).is("CHECK")) {
-                checkCheck(table, tokens, i + 1, problems);
-            }
-        }
     }
 
     private static boolean isComputed(String value) {
         return SqlText.statements(value).stream()
                 .flatMap(text -> text.tokens().stream())
-                .anyMatch(token -> token.isOther("(") || isChangingWord(token));
+                .anyMatch(token -> token.isOther("(") || CheckExpression.isChangingWord(token));
     }
 
-    private static boolean isChangingWord(Token token) {
-        return token.kind() == SqlText.Kind.WORD
-                && CHANGING_WORDS.contains(token.text().toLowerCase(Locale.ROOT));
-    }
-
-    /** {@return whether this calls such a function; SQLite takes their names in quotes, too} */
-    private static boolean isChangingCall(Token token, Token next) {
-        return token.isName()
-                && next.isOther("(")
-                && CHANGING_FUNCTIONS.contains(token.text().toLowerCase(Locale.ROOT));
-    }
-
-    /** A check runs on every member, and must say the same there. */
-    private static void checkCheck(Schema.Created table, List<Token> tokens, int from, List<String> problems) {
-        int depth = 0;
-        for (int i = from; i < tokens.size(); i++) {
-            Token token = tokens.get(i);
-            if (token.isOther("(")) {
-                depth++;
-            } else if (token.isOther(")") && --depth == 0) {
-                return;
-            } else if (isChangingWord(token) || isChangingCall(token, tokens.get(i + 1))) {
-                problems.add("table " + table.name() + " has a CHECK with " + token.text()
-                        + ", which is another on each member: leave it out, or check it in the transaction");
+    /**
+     * Checks a statement of a new migration before it runs. Every member runs each statement, even if a later one
+     * removes its result from the schema.
+     *
+     * @throws SqlException.Refused if its outcome can differ between members
+     */
+    static void checkStatement(SqlText statement) {
+        for (CheckExpression check : CheckExpression.in(statement)) {
+            String part = check.nondeterministicPart();
+            if (part != null) {
+                throw new SqlException.Refused("a CHECK with " + part + " has a different result on each member:"
+                        + " remove it, and check the condition in the transaction (" + statement.shown() + ")");
+            }
+        }
+        List<Token> tokens = statement.tokens();
+        boolean createsFromQuery = statement.has("CREATE", "TABLE")
+                && tokens.stream().takeWhile(token -> !token.isOther("(")).anyMatch(token -> token.is("AS"));
+        if (createsFromQuery) {
+            throw new SqlException.Refused("a table that is created from a query has no primary key: declare its"
+                    + " columns, and copy the rows in transactions (" + statement.shown() + ")");
+        }
+        for (int i = 1; i < tokens.size(); i++) {
+            if (tokens.get(i - 1).is("REFERENCES")
+                    && Schema.isOfLibrary(tokens.get(i).text())) {
+                throw new SqlException.Refused("names that begin with " + Schema.RESERVED
+                        + " are the library's: a foreign key cannot refer to one (" + statement.shown() + ")");
             }
         }
     }

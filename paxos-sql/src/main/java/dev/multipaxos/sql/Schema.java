@@ -13,6 +13,7 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.BiPredicate;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -47,10 +48,11 @@ record Schema(long number, List<Table> tables) {
         for (int i = 0; i < names.size(); i++) {
             numbers.put(folded(names.get(i)), i);
         }
-        List<List<Integer>> followers = followers(connection, names, numbers);
+        List<List<Integer>> followers = followers(connection, names, numbers, ForeignKey::actsOnDelete);
+        List<List<Integer>> cascades = followers(connection, names, numbers, ForeignKey::cascadesOnDelete);
         List<Table> tables = new ArrayList<>();
         for (int i = 0; i < names.size(); i++) {
-            tables.add(table(connection, i, names.get(i), followers.get(i)));
+            tables.add(table(connection, i, names.get(i), followers.get(i), cascades.get(i)));
         }
         return new Schema(number, List.copyOf(tables));
     }
@@ -59,11 +61,12 @@ record Schema(long number, List<Table> tables) {
         return !folded(name).startsWith("sqlite_") && !isOfLibrary(name);
     }
 
-    private static boolean isOfLibrary(String name) {
+    static boolean isOfLibrary(String name) {
         return folded(name).startsWith(RESERVED);
     }
 
-    private static Table table(Connection connection, int index, String name, List<Integer> followers)
+    private static Table table(
+            Connection connection, int index, String name, List<Integer> followers, List<Integer> cascades)
             throws SQLException {
         List<String> columns = new ArrayList<>();
         List<String> types = new ArrayList<>();
@@ -87,29 +90,58 @@ record Schema(long number, List<Table> tables) {
                 .toList();
         boolean isNumber = ordered.size() == 1 && types.get(ordered.get(0)).equalsIgnoreCase("INTEGER");
         return new Table(
-                index, name, List.copyOf(columns), ordered, isNumber, isSequenced(connection, name), followers);
+                index,
+                name,
+                List.copyOf(columns),
+                ordered,
+                isNumber,
+                isSequenced(connection, name),
+                followers,
+                cascades);
     }
 
     private static boolean isSequenced(Connection connection, String table) throws SQLException {
-        try (PreparedStatement select =
-                connection.prepareStatement("SELECT sql FROM sqlite_schema WHERE type='table' AND name=?")) {
+        return SqlText.statements(definition(connection, table)).get(0).has("AUTOINCREMENT");
+    }
+
+    /** {@return the CREATE TABLE statement of an existing table} */
+    static String definition(Connection connection, String table) throws SQLException {
+        try (PreparedStatement select = connection.prepareStatement(
+                "SELECT sql FROM sqlite_schema WHERE type='table' AND name=? COLLATE NOCASE")) {
             select.setString(1, table);
             try (ResultSet rows = select.executeQuery()) {
-                return rows.next()
-                        && SqlText.statements(rows.getString(1)).get(0).has("AUTOINCREMENT");
+                if (!rows.next()) {
+                    throw new SQLException("no such table: " + table);
+                }
+                return rows.getString(1);
             }
         }
     }
 
+    /** {@return the names of the generated columns that are not stored} */
+    static List<String> virtualColumns(Connection connection, String table) throws SQLException {
+        List<String> columns = new ArrayList<>();
+        try (Statement statement = connection.createStatement();
+                ResultSet rows = statement.executeQuery("PRAGMA table_xinfo(" + SqlText.quoted(table) + ")")) {
+            while (rows.next()) {
+                if (rows.getInt("hidden") == 2) {
+                    columns.add(rows.getString("name"));
+                }
+            }
+        }
+        return columns;
+    }
+
     /** {@return for each table those that a row's end changes, by foreign keys that act, directly or over others} */
     private static List<List<Integer>> followers(
-            Connection connection, List<String> names, Map<String, Integer> numbers) throws SQLException {
+            Connection connection, List<String> names, Map<String, Integer> numbers, Predicate<ForeignKey> acts)
+            throws SQLException {
         List<List<Integer>> direct = new ArrayList<>();
         names.forEach(name -> direct.add(new ArrayList<>()));
         for (int child = 0; child < names.size(); child++) {
             for (ForeignKey foreign : foreignKeys(connection, names.get(child))) {
                 Integer parent = numbers.get(folded(foreign.parent()));
-                if (parent != null && foreign.actsOnDelete()) {
+                if (parent != null && acts.test(foreign)) {
                     direct.get(parent).add(child);
                 }
             }
@@ -145,6 +177,10 @@ record Schema(long number, List<Table> tables) {
 
         boolean actsOnDelete() {
             return acts(onDelete);
+        }
+
+        boolean cascadesOnDelete() {
+            return onDelete.equals("CASCADE");
         }
 
         private static boolean acts(String action) {
@@ -219,21 +255,21 @@ record Schema(long number, List<Table> tables) {
      * order, and names the first one that does not hold: every member must name the same.
      */
     static List<Created> created(Connection connection) throws SQLException {
-        return created(connection, Schema::isOfApplication);
+        return created(connection, (name, table) -> isOfApplication(name));
     }
 
-    /** {@return what has created the library's tables} */
+    /** {@return the definitions of the library's tables, and of any index on them} */
     static List<Created> ofLibrary(Connection connection) throws SQLException {
-        return created(connection, Schema::isOfLibrary);
+        return created(connection, (name, table) -> isOfLibrary(name) || isOfLibrary(table));
     }
 
-    private static List<Created> created(Connection connection, Predicate<String> names) throws SQLException {
+    private static List<Created> created(Connection connection, BiPredicate<String, String> names) throws SQLException {
         List<Created> created = new ArrayList<>();
         try (Statement statement = connection.createStatement();
                 ResultSet rows = statement.executeQuery(
-                        "SELECT type, name, sql FROM sqlite_schema WHERE sql IS NOT NULL ORDER BY rowid")) {
+                        "SELECT type, name, sql, tbl_name FROM sqlite_schema WHERE sql IS NOT NULL ORDER BY rowid")) {
             while (rows.next()) {
-                if (names.test(rows.getString(2))) {
+                if (names.test(rows.getString(2), rows.getString(4))) {
                     created.add(new Created(rows.getString(1), rows.getString(2), rows.getString(3)));
                 }
             }

@@ -14,6 +14,7 @@ import dev.multipaxos.transport.netty.NettyTransport;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Consumer;
@@ -29,6 +30,9 @@ import org.jspecify.annotations.Nullable;
  * {@link dev.multipaxos.PaxosException}, which says whether the transaction may have taken effect.
  */
 public final class SqlDatabase implements AutoCloseable {
+    private static final Duration TRIAL_DEADLINE = Duration.ofDays(1);
+    private static final Duration SLOW_TRIAL = Duration.ofMillis(500);
+
     private final PaxosNode<Request, Answer> node;
     private final SqlStateMachine machine;
     private final StateReader<SqlStateMachine> reader;
@@ -114,7 +118,7 @@ public final class SqlDatabase implements AutoCloseable {
      * @param consistency how fresh it must be
      * @param sql one query
      * @param arguments what stands in place of each {@code ?}, as in {@link Sql}
-     * @return all rows
+     * @return all rows; use {@link #read} for a result that needs more than a quarter of the heap
      * @throws SqlException if it cannot be carried out
      */
     public List<SqlRow> query(Consistency consistency, String sql, @Nullable Object... arguments) {
@@ -140,14 +144,16 @@ public final class SqlDatabase implements AutoCloseable {
         List<SqlText> wanted = Permitted.inMigration(statements);
         List<String> texts = wanted.stream().map(SqlText::text).toList();
         for (int attempt = 1; ; attempt++) {
-            Migrate migration =
-                    Attempts.await(reader.read(Consistency.LINEARIZABLE, machine -> machine.rehearse(name, texts)));
+            // Only the wait for the cluster has the usual deadline. The trial run takes as long as its indexes need.
+            Attempts.await(reader.read(Consistency.LINEARIZABLE, machine -> true));
+            long startNanos = System.nanoTime();
+            Migrate migration = Attempts.await(
+                    reader.read(Consistency.LOCAL, machine -> machine.rehearse(name, texts), TRIAL_DEADLINE));
             if (migration.getDigest().isEmpty()) {
                 checkSame(name, wanted, migration);
                 return false;
             }
-            Answer answer = Attempts.await(
-                    node.propose(Request.newBuilder().setMigrate(migration).build()));
+            Answer answer = propose(migration, Duration.ofNanos(System.nanoTime() - startNanos));
             switch (answer.getKindCase()) {
                 case COMMITTED -> {
                     return true;
@@ -161,6 +167,15 @@ public final class SqlDatabase implements AutoCloseable {
                 }
             }
         }
+    }
+
+    /** Applying a migration takes about as long as its trial run, and a slow one gets a deadline to match. */
+    private Answer propose(Migrate migration, Duration trial) {
+        Request request = Request.newBuilder().setMigrate(migration).build();
+        return Attempts.await(
+                trial.compareTo(SLOW_TRIAL) < 0
+                        ? node.propose(request)
+                        : node.propose(request, trial.multipliedBy(4).plusMinutes(1)));
     }
 
     private static void checkSame(String id, List<SqlText> wanted, Migrate done) {

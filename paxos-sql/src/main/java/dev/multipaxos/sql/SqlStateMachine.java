@@ -56,7 +56,8 @@ final class SqlStateMachine implements DurableStateMachine<Request, Answer>, Aut
             SqlFunctions.addNewId(connection);
             own = new Statements(connection);
             users = new Statements(connection);
-            effort = new Effort(connection);
+            effort = new Effort(
+                    connection, Runtime.getRuntime().maxMemory(), System::nanoTime, file.toFile()::getUsableSpace);
             lastChanges.read(own);
             certification = new Certification(own, lastChanges, moments);
             migrations = new Migrations(own);
@@ -69,6 +70,7 @@ final class SqlStateMachine implements DurableStateMachine<Request, Answer>, Aut
         }
     }
 
+    private @Nullable TemporaryFiles temporaryFiles;
     private @Nullable Readers readers;
     private @Nullable Checkpoints checkpoints;
 
@@ -92,6 +94,7 @@ final class SqlStateMachine implements DurableStateMachine<Request, Answer>, Aut
     @Override
     public long open(Consumer<Entry> entries) throws IOException {
         Path file = files.open();
+        temporaryFiles = TemporaryFiles.in(files.directory());
         if (file == null) {
             file = files.next();
             create(file, 0, List.of(), null);
@@ -112,7 +115,7 @@ final class SqlStateMachine implements DurableStateMachine<Request, Answer>, Aut
                 }
             }
         } catch (SQLException e) {
-            throw new IOException(file + " cannot be used: " + Connections.says(e) + ". " + files.remedy(), e);
+            throw new IOException(file + " cannot be used: " + Connections.says(e) + ". " + advice(e), e);
         }
         readers = new Readers(file);
         checkpoints = new Checkpoints(file, slot, checkpointNanos, readers, moments);
@@ -213,7 +216,7 @@ final class SqlStateMachine implements DurableStateMachine<Request, Answer>, Aut
             write(current);
             return switch (command.getKindCase()) {
                 case COMMIT -> current.certification.execute(at.slot(), current.schema, command.getCommit());
-                case MIGRATE -> migrate(current, at.slot(), command.getMigrate());
+                case MIGRATE -> migrate(current, at, command.getMigrate());
                 case REHEARSE, KIND_NOT_SET ->
                     Answer.newBuilder()
                             .setRefused("this is a question, and no command")
@@ -224,8 +227,8 @@ final class SqlStateMachine implements DurableStateMachine<Request, Answer>, Aut
         }
     }
 
-    private Answer migrate(Parts current, long atSlot, Migrate migration) throws SQLException {
-        Answer answer = current.migrations.execute(atSlot, current.schema, migration);
+    private Answer migrate(Parts current, Context at, Migrate migration) throws SQLException {
+        Answer answer = current.migrations.execute(at.slot(), at.logTime(), current.schema, migration);
         if (answer.hasCommitted()) {
             current.users.clear();
             current.schema = current.readSchema();
@@ -259,10 +262,18 @@ final class SqlStateMachine implements DurableStateMachine<Request, Answer>, Aut
      */
     private IllegalStateException failed(SQLException e) {
         return new IllegalStateException(
-                "the database in " + files.directory() + " fails: " + Connections.says(e)
-                        + ". Look at the disk, free space if it is full, and start again. If the files are damaged: "
-                        + files.remedy(),
-                e);
+                "the database in " + files.directory() + " fails: " + Connections.says(e) + ". " + advice(e), e);
+    }
+
+    /** Only a corrupt database is worth deleting. After any other error it may be the last good copy. */
+    private String advice(SQLException e) {
+        if (Connections.isCorruption(e)) {
+            return files.remedy();
+        }
+        return Connections.isStatementError(e)
+                ? "Check that this member has the same sqlite-jdbc as the others, and that no other program has"
+                        + " written to the database. Then start it again"
+                : "Check the disk's free space and permissions, and the machine's memory. Then start the member again";
     }
 
     // ---- questions
@@ -288,6 +299,7 @@ final class SqlStateMachine implements DurableStateMachine<Request, Answer>, Aut
         begin(current);
         recorder.begin(current.effort);
         try {
+            current.effort.limit();
             result = transaction.run(rehearsal);
         } catch (Throwable e) { // it is its caller's affair, not this node's
             thrown = e;
@@ -295,7 +307,7 @@ final class SqlStateMachine implements DurableStateMachine<Request, Answer>, Aut
         rehearsal.end();
         List<Recorder.ChangedRow> changed = recorder.end();
         String failure = rehearsal.failure();
-        takeBack(current, failure != null);
+        takeBack(current);
         if (thrown == null && failure != null) {
             thrown = new SqlException.Failed(
                     "a statement has failed, and the transaction cannot take effect: " + failure, null);
@@ -317,7 +329,10 @@ final class SqlStateMachine implements DurableStateMachine<Request, Answer>, Aut
         }
     }
 
-    /** Tries a migration out, and takes it back. One that was carried out before comes without a digest. */
+    /**
+     * Runs a migration and rolls it back. The limits of a transaction do not apply, since an index on a large table
+     * cannot be split. A migration that was applied before is returned without a digest.
+     */
     Migrate rehearse(String id, List<String> statements) {
         Parts current = parts();
         begin(current);
@@ -327,7 +342,7 @@ final class SqlStateMachine implements DurableStateMachine<Request, Answer>, Aut
         } catch (SQLException e) {
             throw new SqlException.Failed(Connections.says(e), e);
         } finally {
-            takeBack(current, false);
+            takeBack(current);
         }
     }
 
@@ -340,18 +355,17 @@ final class SqlStateMachine implements DurableStateMachine<Request, Answer>, Aut
         } catch (SQLException e) {
             throw new SqlException.Failed(Connections.says(e), e);
         }
-        current.effort.limit(true);
     }
 
-    /** After some failures SQLite has taken everything back by itself. */
-    private void takeBack(Parts current, boolean mayBeOver) {
-        current.effort.limit(false);
+    /** Rolls a trial run back. SQLite has done so already after an interrupt, a full disk or an I/O error. */
+    private void takeBack(Parts current) {
         try {
+            current.effort.unlimit();
             current.own.run("ROLLBACK");
         } catch (SQLException e) {
-            if (!mayBeOver) {
-                broken = "a transaction that was tried out could not be taken back: " + Connections.says(e)
-                        + ". The database in " + files.directory() + " may differ from the others. " + files.remedy();
+            if (!Connections.isRolledBackAlready(e)) {
+                broken = "a trial run in " + files.directory() + " could not be rolled back: " + Connections.says(e)
+                        + ". Nothing of it was committed. " + advice(e);
                 throw new IllegalStateException(broken, e);
             }
         }
@@ -411,6 +425,9 @@ final class SqlStateMachine implements DurableStateMachine<Request, Answer>, Aut
 
     @Override
     public void close() {
+        if (temporaryFiles != null) {
+            temporaryFiles.close();
+        }
         if (checkpoints != null) {
             checkpoints.close();
         }

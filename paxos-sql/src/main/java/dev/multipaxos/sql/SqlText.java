@@ -21,7 +21,8 @@ record SqlText(String text, List<Token> tokens) {
         OTHER
     }
 
-    record Token(Kind kind, String text) {
+    /** A token that starts at an offset in the text of its statement. */
+    record Token(Kind kind, String text, int offset) {
         /** {@return whether this is the keyword, in any letter case} */
         boolean is(String word) {
             return kind == Kind.WORD && text.equalsIgnoreCase(word);
@@ -62,7 +63,7 @@ record SqlText(String text, List<Token> tokens) {
                     continue;
                 }
                 from = tokens.isEmpty() ? begin : from;
-                tokens.add(next());
+                tokens.add(next(begin - from));
             }
             if (!tokens.isEmpty()) {
                 statements.add(new SqlText(script.substring(from).strip(), tokens));
@@ -92,17 +93,17 @@ record SqlText(String text, List<Token> tokens) {
             return found < 0 ? script.length() : found + end.length();
         }
 
-        private Token next() {
+        private Token next(int offset) {
             char c = script.charAt(at);
             return switch (c) {
-                case '\'' -> new Token(Kind.TEXT, quoted('\''));
-                case '"', '`' -> new Token(Kind.QUOTED, quoted(c));
+                case '\'' -> new Token(Kind.TEXT, quoted('\''), offset);
+                case '"', '`' -> new Token(Kind.QUOTED, quoted(c), offset);
                 case '[' -> {
                     int from = at + 1;
                     at = behind("]", from);
-                    yield new Token(Kind.QUOTED, script.substring(from, Math.max(from, at - 1)));
+                    yield new Token(Kind.QUOTED, script.substring(from, Math.max(from, at - 1)), offset);
                 }
-                default -> isOfWord(c) ? word() : new Token(Kind.OTHER, script.substring(at, ++at));
+                default -> isOfWord(c) ? word(offset) : new Token(Kind.OTHER, script.substring(at, ++at), offset);
             };
         }
 
@@ -123,13 +124,13 @@ record SqlText(String text, List<Token> tokens) {
             return text.toString();
         }
 
-        private Token word() {
+        private Token word(int offset) {
             int from = at;
             while (at < script.length() && isOfWord(script.charAt(at))) {
                 at++;
             }
             char first = script.charAt(from);
-            return new Token(first >= '0' && first <= '9' ? Kind.OTHER : Kind.WORD, script.substring(from, at));
+            return new Token(first >= '0' && first <= '9' ? Kind.OTHER : Kind.WORD, script.substring(from, at), offset);
         }
 
         private static boolean isOfWord(char c) {

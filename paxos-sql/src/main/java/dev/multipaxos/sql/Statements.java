@@ -46,7 +46,7 @@ final class Statements {
         }
     }
 
-    /** The statement has failed: after most errors the driver has closed it. */
+    /** Removes a statement from the cache. After most errors the driver has closed it, so it cannot run again. */
     void forget(String sql) throws SQLException {
         PreparedStatement statement = prepared.remove(sql);
         if (statement != null) {

@@ -17,6 +17,7 @@ import java.util.stream.IntStream;
  * @param hasNumberKey whether that is one whole number
  * @param isSequenced whether it gives keys by AUTOINCREMENT, none of them twice
  * @param followers the numbers of the tables that change by themselves when a row here goes, itself perhaps
+ * @param cascades the followers that lose rows by ON DELETE CASCADE
  */
 record Table(
         int index,
@@ -25,7 +26,8 @@ record Table(
         List<Integer> key,
         boolean hasNumberKey,
         boolean isSequenced,
-        List<Integer> followers) {
+        List<Integer> followers,
+        List<Integer> cascades) {
 
     /** {@return the values of the primary key in a row} */
     List<Cell> keyOf(List<Cell> row) {

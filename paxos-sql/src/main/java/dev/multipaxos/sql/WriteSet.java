@@ -30,15 +30,31 @@ final class WriteSet {
      * @throws SqlException.Refused if a row has no key
      */
     static Commit of(Schema schema, long slot, List<ChangedRow> changed, Set<Integer> reliedOn) {
-        Commit.Builder commit = Commit.newBuilder()
-                .setSchema(schema.number())
-                .setBaseSlot(slot)
-                .addAllReliedOn(new TreeSet<>(reliedOn));
+        Commit.Builder commit = Commit.newBuilder().setSchema(schema.number()).setBaseSlot(slot);
+        Set<Integer> deletedFrom = new HashSet<>();
         Set<Place> touched = new HashSet<>();
         for (ChangedRow row : joined(schema, changed)) {
             commit.addSteps(step(schema.tables().get(row.table()), row, touched));
+            if (row.after().isEmpty()) {
+                deletedFrom.add(row.table());
+            }
         }
-        return commit.build();
+        Set<Integer> unchanged = new TreeSet<>(reliedOn);
+        deletedFrom.forEach(table ->
+                unchanged.addAll(unorderedCascades(schema, schema.tables().get(table))));
+        return commit.addAllReliedOn(unchanged).build();
+    }
+
+    /**
+     * {@return the tables in which a cascade must not meet rows that the transaction has not seen} A recursive cascade
+     * fails beyond a depth, and its depth depends on the order of the rowids. That order differs between members unless
+     * the rowid is the key.
+     */
+    private static List<Integer> unorderedCascades(Schema schema, Table table) {
+        List<Table> reached =
+                table.cascades().stream().map(schema.tables()::get).toList();
+        boolean recursive = reached.stream().anyMatch(other -> other.cascades().contains(other.index()));
+        return recursive && !reached.stream().allMatch(Table::hasNumberKey) ? table.cascades() : List.of();
     }
 
     /**

@@ -20,6 +20,9 @@ import org.jspecify.annotations.Nullable;
 /** A member's database without a node: the test keeps the log, and says when a member executes it. */
 final class LocalMember implements AutoCloseable {
 
+    /** The time of every slot: long before any test runs. */
+    static final Instant LOG_TIME = Instant.EPOCH;
+
     record At(long slot, Instant logTime) implements StateMachine.Context {}
 
     private final List<List<Request>> log;
@@ -63,7 +66,7 @@ final class LocalMember implements AutoCloseable {
         while (slot < last) {
             long next = slot + 1;
             answers = log.get((int) slot).stream()
-                    .map(command -> machine.apply(new At(next, Instant.EPOCH), command))
+                    .map(command -> machine.apply(new At(next, LOG_TIME), command))
                     .toList();
             machine.executed(next, entriesAt(next));
             slot = next;

@@ -51,6 +51,17 @@ class SchemasTest {
                 "CREATE TABLE x(id INTEGER PRIMARY KEY, v CHECK(v < current_date)) | a CHECK with current_date",
                 "CREATE TABLE x(up DEFAULT (abs(random()) % 2) REFERENCES parent ON DELETE SET DEFAULT, id INTEGER PRIMARY KEY) | up is computed",
                 "CREATE TABLE x(id INTEGER PRIMARY KEY, up DEFAULT CURRENT_TIME REFERENCES parent ON DELETE SET DEFAULT) | up is computed",
+                "ALTER TABLE parent ADD CHECK(v < datetime('now')) | a CHECK with 'now'",
+                "ALTER TABLE parent ADD CONSTRAINT c CHECK(v < julianday(coalesce(NULL, 'NOW'), '+1 day')) | a CHECK with 'NOW'",
+                "ALTER TABLE parent ADD CHECK(v < unixepoch()) | a CHECK with the current time",
+                "ALTER TABLE parent ADD CHECK(v < strftime('%s')) | a CHECK with the current time",
+                "ALTER TABLE parent ADD CHECK(v < unixepoch('subsec')) | a CHECK with 'subsec'",
+                "ALTER TABLE parent ADD CHECK(date(v, 'localtime') > '') | a CHECK with 'localtime'",
+                "ALTER TABLE parent ADD CONSTRAINT c CHECK(random() <> 0); ALTER TABLE parent DROP CONSTRAINT c | a CHECK with random",
+                "CREATE TABLE x(id INTEGER PRIMARY KEY, v CHECK(v > date('now'))) | a CHECK with 'now'",
+                "CREATE TABLE x AS SELECT random(); DROP TABLE x | has no primary key",
+                "CREATE UNIQUE INDEX x ON 'paxos_entry'(value) | are the library's",
+                "CREATE TABLE x(id INTEGER PRIMARY KEY, v REFERENCES 'paxos_state'(slot)) | are the library's",
             })
     void a_migration_refuses(String sql, String why) throws IOException {
         assertThatThrownBy(() -> one.migrate("2", sql))
@@ -60,6 +71,17 @@ class SchemasTest {
                 .isTrue();
         other.catchUp();
         assertThat(other.dump()).isEqualTo(one.dump());
+    }
+
+    @Test
+    void a_generated_column_that_fails_for_an_existing_row_is_rejected() throws IOException {
+        for (String expression : List.of("json('{' || v)", "date('now')")) {
+            assertThatThrownBy(() -> one.migrate("2", "ALTER TABLE parent ADD COLUMN g AS (" + expression + ")"))
+                    .isInstanceOf(SqlException.Failed.class);
+        }
+        one.migrate("2", "ALTER TABLE main.parent ADD COLUMN g AS (v + 1)");
+        other.install(one);
+        assertThat(other.query("SELECT sum(g) AS g FROM parent").toString()).isEqualTo("[{g=5}]");
     }
 
     @Test

@@ -90,6 +90,31 @@ class SqlClientTest {
     }
 
     @Test
+    void a_value_that_would_fill_the_heap_is_rejected_before_it_is_read() {
+        for (String sql : List.of(
+                "SELECT zeroblob(600000000)",
+                "SELECT printf('%.*c', 600000000, 'x')",
+                "UPDATE account SET owner = zeroblob(600000000) RETURNING id")) {
+            assertThatThrownBy(() -> client.execute(new SqlBatch().query(sql)))
+                    .isInstanceOf(SqlException.Failed.class)
+                    .hasMessageContaining("a value or row is larger than");
+        }
+        assertThat(client.execute(transfer(1, 2, 1))).hasSize(3);
+    }
+
+    @Test
+    void a_query_on_the_member_limits_values_and_read_does_not() {
+        long bytes = Math.min(1_000_000_000, Runtime.getRuntime().maxMemory() / 16) + 1;
+        assertThatThrownBy(() -> database.query(Consistency.LOCAL, "SELECT zeroblob(?)", bytes))
+                .isInstanceOf(SqlException.Failed.class)
+                .hasMessageContaining("a value or row is larger than");
+        long length = database.read(
+                Consistency.LOCAL,
+                connection -> Connections.number(connection.prepareStatement("SELECT length(zeroblob(600000000))")));
+        assertThat(length).isEqualTo(600_000_000);
+    }
+
+    @Test
     void a_transaction_that_is_larger_than_a_command_is_refused_by_its_size() {
         assertThatThrownBy(() -> client.execute(
                         new SqlBatch().update("UPDATE account SET owner = printf('%.*c', 2000000, 'x')")))

@@ -1,0 +1,111 @@
+package dev.multipaxos.sql;
+
+import dev.multipaxos.sql.SqlText.Token;
+import java.sql.Connection;
+import java.sql.PreparedStatement;
+import java.sql.SQLException;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+
+/**
+ * Runs the statements of a new migration on one member, and refuses what must not enter the log. The caller rolls them
+ * back. These rules do not apply to commands that are in the log already, so members of different versions agree.
+ */
+final class MigrationTrial {
+    private final Connection connection;
+    private final Map<String, String> droppedParents = new TreeMap<>(); // by the name of a child that still exists
+
+    private MigrationTrial(Connection connection) {
+        this.connection = connection;
+    }
+
+    /**
+     * Runs the statements.
+     *
+     * @throws SqlException if a statement fails or is refused
+     */
+    static void run(Connection connection, List<String> statements) throws SQLException {
+        MigrationTrial trial = new MigrationTrial(connection);
+        List<Schema.Created> ofLibrary = Schema.ofLibrary(connection);
+        for (String sql : statements) {
+            trial.run(SqlText.statements(sql).get(0));
+        }
+        if (!Schema.ofLibrary(connection).equals(ofLibrary)) { // SQLite accepts string literals as names, too
+            throw new SqlException.Refused("names that begin with " + Schema.RESERVED + " are the library's");
+        }
+        if (!trial.droppedParents.isEmpty()) {
+            throw trial.losesRows(trial.droppedParents.keySet().iterator().next());
+        }
+    }
+
+    private void run(SqlText statement) throws SQLException {
+        Replicable.checkStatement(statement);
+        List<Token> tokens = statement.tokens();
+        if (statement.has("DROP", "TABLE")) {
+            beforeDrop(tokens.get(tokens.size() - 1).text());
+        }
+        execute(statement.text(), statement);
+        if (statement.verb().equals("ALTER") && (!droppedParents.isEmpty() || statement.has("AS"))) {
+            afterAlter(statement);
+        }
+    }
+
+    /**
+     * DROP TABLE deletes the rows first, which runs the actions of foreign keys. The rows of the children do not decide
+     * here, because a transaction can insert one before the migration reaches the log.
+     */
+    private void beforeDrop(String name) throws SQLException {
+        Schema schema = Schema.read(connection, 0);
+        Table table = schema.table(name);
+        if (table == null) {
+            return;
+        }
+        try (PreparedStatement select =
+                connection.prepareStatement("SELECT 1 FROM " + SqlText.quoted(table.name()) + " LIMIT 1")) {
+            if (Connections.number(select) == 1) {
+                table.followers()
+                        .forEach(child -> droppedParents.putIfAbsent(
+                                schema.tables().get(child).name(), table.name()));
+            }
+        }
+        droppedParents.remove(table.name());
+    }
+
+    private void afterAlter(SqlText statement) throws SQLException {
+        Schema schema = Schema.read(connection, 0);
+        for (String child : droppedParents.keySet()) {
+            if (schema.table(child) == null) { // it was renamed, and so outlives its parent
+                throw losesRows(child);
+            }
+        }
+        List<Token> tokens = statement.tokens();
+        Table table =
+                schema.table(tokens.get(tokens.get(3).isOther(".") ? 4 : 2).text());
+        if (table != null && statement.has("ADD")) {
+            // SQLite does not compute a new generated column for the existing rows, but loading a snapshot does.
+            for (String column : Schema.virtualColumns(connection, table.name())) {
+                execute("SELECT count(" + SqlText.quoted(column) + ") FROM " + SqlText.quoted(table.name()), statement);
+            }
+        }
+    }
+
+    private SqlException losesRows(String child) {
+        String parent = droppedParents.get(child);
+        return new SqlException.Refused("DROP TABLE " + parent + " would delete or change the rows of " + child
+                + " that depend on it through a foreign key with an ON DELETE action. To rebuild " + parent
+                + ", rebuild " + child + " with it and drop both old tables in one migration. To discard the rows,"
+                + " delete them from " + parent + " in a transaction first");
+    }
+
+    private void execute(String sql, SqlText cause) {
+        try {
+            Connections.run(connection, sql);
+        } catch (SQLException e) {
+            String message = Connections.says(e) + " (" + cause.shown() + ")";
+            throw Connections.isConstraint(e)
+                    ? new SqlException.Constraint(message, e)
+                    : new SqlException.Failed(message, e);
+        }
+    }
+}

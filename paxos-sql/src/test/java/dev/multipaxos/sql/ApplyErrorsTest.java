@@ -1,0 +1,170 @@
+package dev.multipaxos.sql;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.multipaxos.sql.proto.SqlProto.Answer;
+import dev.multipaxos.sql.proto.SqlProto.Commit;
+import dev.multipaxos.sql.proto.SqlProto.Migrate;
+import dev.multipaxos.sql.proto.SqlProto.Request;
+import dev.multipaxos.sql.proto.SqlProto.Step;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.sqlite.SQLiteErrorCode;
+import org.sqlite.core.DB;
+
+/** An error that every member gets from a command is the command's result. Any other error is not. */
+class ApplyErrorsTest {
+    private final List<List<Request>> log = new ArrayList<>();
+    private Path directory;
+    private LocalMember member;
+
+    @BeforeEach
+    void open(@TempDir Path scratch) throws IOException {
+        directory = scratch;
+        member = new LocalMember(directory.resolve("member"), log);
+    }
+
+    @AfterEach
+    void close() {
+        member.close();
+    }
+
+    private Commit trial(String sql) {
+        return Objects.requireNonNull(member.rehearse(run -> run.update(sql)).commit());
+    }
+
+    private Answer apply(Commit commit) {
+        log.add(List.of(Request.newBuilder().setCommit(commit).build()));
+        return member.catchUp().get(0);
+    }
+
+    private void assertThatReplayAgrees() throws IOException {
+        try (LocalMember replay = new LocalMember(directory.resolve("replay"), log)) {
+            replay.catchUp();
+            assertThat(replay.dump()).isEqualTo(member.dump());
+        }
+    }
+
+    private void insertChain() {
+        member.transact(sql -> sql.update("WITH RECURSIVE n(i) AS (SELECT 2 UNION ALL SELECT i + 1 FROM n LIMIT 1200)"
+                + " INSERT INTO version SELECT i, i - 1 FROM n"));
+    }
+
+    private void createVersions(String keyType) {
+        member.migrate(
+                "1",
+                "CREATE TABLE version(id " + keyType + " PRIMARY KEY, previous " + keyType
+                        + " REFERENCES version ON DELETE CASCADE)",
+                "CREATE INDEX version_previous ON version(previous)");
+        member.transact(sql -> sql.update("INSERT INTO version VALUES(1, NULL), (5000, NULL)"));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"DELETE FROM version WHERE id = 1", "DELETE FROM version"})
+    void a_cascade_that_has_become_too_deep_is_refused_and_changes_nothing(String sql) throws IOException {
+        createVersions("INTEGER");
+        Commit delete = trial(sql);
+        insertChain();
+        byte[] before = member.dump();
+        for (int attempt = 0; attempt < 2; attempt++) {
+            assertThat(apply(delete).getRefused()).contains("trigger");
+        }
+        assertThat(member.dump()).isEqualTo(before);
+        assertThat(apply(trial("DELETE FROM version WHERE id = 5000")).hasCommitted())
+                .isTrue();
+        assertThatReplayAgrees();
+    }
+
+    @Test
+    void a_recursive_cascade_whose_order_differs_between_members_meets_no_unseen_rows() {
+        createVersions("TEXT");
+        Commit delete = trial("DELETE FROM version WHERE id = '1'");
+        insertChain();
+        assertThat(apply(delete).getConflict()).isEqualTo("something in version has changed");
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            quoteCharacter = '\0',
+            value = {"json(iif(up IS NULL, '{', '1')) | malformed JSON", "zeroblob(iif(up IS NULL, 2e9, 1)) | too big"})
+    void an_expression_that_fails_for_an_unseen_child_refuses_the_transaction(String expression, String error)
+            throws IOException {
+        member.migrate(
+                "1",
+                "CREATE TABLE parent(id INTEGER PRIMARY KEY)",
+                "CREATE TABLE child(id INTEGER PRIMARY KEY, up REFERENCES parent ON DELETE SET NULL)",
+                "CREATE INDEX computed ON child(" + expression + ")");
+        member.transact(sql -> sql.update("INSERT INTO parent VALUES(1)"));
+        Commit delete = trial("DELETE FROM parent");
+        member.transact(sql -> sql.update("INSERT INTO child VALUES(1, 1)"));
+        byte[] before = member.dump();
+        assertThat(apply(delete).getRefused()).contains(error);
+        assertThat(member.dump()).isEqualTo(before);
+        assertThatReplayAgrees();
+    }
+
+    @Test
+    void an_index_that_fails_for_an_unseen_row_refuses_the_migration() throws IOException {
+        member.migrate("1", "CREATE TABLE t(id INTEGER PRIMARY KEY, v)");
+        Migrate index = member.machine().rehearse("2", List.of("CREATE INDEX padded ON t(zeroblob(v))"));
+        member.transact(sql -> sql.update("INSERT INTO t VALUES(1, 2000000000)"));
+        log.add(List.of(Request.newBuilder().setMigrate(index).build()));
+        assertThat(member.catchUp().get(0).getRefused()).contains("too big");
+        assertThat(apply(trial("DELETE FROM t")).hasCommitted()).isTrue();
+        assertThatReplayAgrees();
+    }
+
+    @Test
+    void a_migration_that_cannot_be_prepared_is_refused() {
+        Migrate valid = member.machine().rehearse("1", List.of("CREATE TABLE t(id INTEGER PRIMARY KEY)"));
+        log.add(List.of(Request.newBuilder()
+                .setMigrate(valid.toBuilder().addStatements("DROP TABLE missing"))
+                .build()));
+        assertThat(member.catchUp().get(0).getRefused()).contains("no such table: missing");
+        assertThat(member.migrate("1", valid.getStatements(0)).hasCommitted()).isTrue();
+    }
+
+    @Test
+    void a_type_mismatch_does_not_break_later_writes_to_the_table() {
+        member.migrate("1", "CREATE TABLE t(id INTEGER PRIMARY KEY)");
+        Commit insert = trial("INSERT INTO t VALUES(1)");
+        Commit wrong = insert.toBuilder()
+                .setSteps(0, Step.newBuilder().addValues(Cells.of("text")))
+                .build();
+        assertThat(apply(wrong).getRefused()).contains("mismatch");
+        assertThat(apply(insert).hasCommitted()).isTrue();
+    }
+
+    @Test
+    void errors_of_one_member_are_not_deterministic() {
+        for (SQLiteErrorCode code : List.of(
+                SQLiteErrorCode.SQLITE_FULL,
+                SQLiteErrorCode.SQLITE_IOERR_WRITE,
+                SQLiteErrorCode.SQLITE_CANTOPEN,
+                SQLiteErrorCode.SQLITE_NOMEM,
+                SQLiteErrorCode.SQLITE_BUSY,
+                SQLiteErrorCode.SQLITE_READONLY,
+                SQLiteErrorCode.SQLITE_INTERRUPT,
+                SQLiteErrorCode.SQLITE_CORRUPT)) {
+            assertThat(Connections.isDeterministic(DB.newSQLException(code.code, "failed")))
+                    .as(code.name())
+                    .isFalse();
+        }
+        assertThat(Connections.isDeterministic(new SQLException("Out of memory")))
+                .isFalse();
+        assertThat(Connections.isDeterministic(DB.newSQLException(1, "unknown function: unhex()")))
+                .isFalse();
+    }
+}

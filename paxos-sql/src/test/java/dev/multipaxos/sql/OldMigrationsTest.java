@@ -1,0 +1,142 @@
+package dev.multipaxos.sql;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.multipaxos.sql.proto.SqlProto.Answer;
+import dev.multipaxos.sql.proto.SqlProto.Migrate;
+import dev.multipaxos.sql.proto.SqlProto.Request;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.sqlite.SQLiteConnection;
+
+/** Migrations that a trial run refuses today, but that the logs of earlier versions contain. */
+class OldMigrationsTest {
+    private static final String TABLE = "CREATE TABLE Offer(id INTEGER PRIMARY KEY, ends TEXT)";
+
+    private final List<List<Request>> log = new ArrayList<>();
+    private Path directory;
+    private LocalMember member;
+
+    @BeforeEach
+    void open(@TempDir Path scratch) throws IOException {
+        directory = scratch;
+        member = new LocalMember(directory.resolve("member"), log);
+    }
+
+    @AfterEach
+    void close() {
+        member.close();
+    }
+
+    /** Appends the second migration to the log without the checks of a trial run. */
+    private Answer applyUnchecked(String first, String... statements) throws SQLException {
+        try (Connection empty = Connections.inMemory()) {
+            for (SqlText statement : SqlText.statements(first)) {
+                Connections.run(empty, statement.text());
+            }
+            for (String statement : statements) {
+                Connections.run(empty, statement);
+            }
+            Migrate.Builder migration = Migrate.newBuilder()
+                    .setId("2")
+                    .setSchema(1)
+                    .addAllStatements(List.of(statements))
+                    .setDigest(Schema.digest(empty))
+                    .setEngine(((SQLiteConnection) empty).libversion());
+            log.add(List.of(Request.newBuilder().setMigrate(migration).build()));
+        }
+        return member.catchUp().get(0);
+    }
+
+    private void createOffer(String ends) {
+        member.migrate("1", TABLE);
+        member.transact(sql -> sql.update("INSERT INTO offer VALUES(1, ?), (2, NULL)", ends));
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "ALTER TABLE offer ADD CHECK(ends > datetime('now'))",
+                "alter table main.\"OFFER\" add constraint c check (date(ends) >= date( -- today\n'NOW', '+1 day'))",
+                "ALTER TABLE offer ADD CHECK(unixepoch(ends) > unixepoch())",
+                "ALTER TABLE offer ADD CHECK(ends > strftime('%F'))",
+                "ALTER TABLE offer ADD CHECK(timediff(ends, date('n' || 'ow')) LIKE '+%')",
+                "ALTER TABLE offer ADD CHECK(ends > datetime('now', 'localtime'))"
+            })
+    void a_check_that_held_at_the_time_of_the_log_is_added_on_a_later_replay(String alter) throws Exception {
+        createOffer("1980-01-01");
+        member.machine().reader().close(); // a pooled connection has read the old schema
+        assertThat(applyUnchecked(TABLE, alter).hasCommitted()).isTrue();
+        assertThatThrownBy(() -> member.transact(sql -> sql.update("INSERT INTO offer VALUES(3, '2999-01-01')")))
+                .hasMessageContaining("in a CHECK constraint");
+        assertThat(member.migrate("3", "CREATE TABLE other(id INTEGER PRIMARY KEY)")
+                        .hasCommitted())
+                .isTrue();
+        try (LocalMember joiner = new LocalMember(directory.resolve("joiner"), log)) {
+            joiner.install(member);
+            assertThat(joiner.dump()).isEqualTo(member.dump());
+        }
+    }
+
+    @Test
+    void a_check_that_failed_at_the_time_of_the_log_is_refused_on_a_later_replay() throws SQLException {
+        createOffer("1980-01-01");
+        assertThat(applyUnchecked(TABLE, "ALTER TABLE offer ADD CHECK(ends < datetime('now'))")
+                        .getRefused())
+                .isEqualTo("constraint failed");
+    }
+
+    @Test
+    void a_check_that_reads_the_clock_through_a_column_uses_the_time_of_the_log() {
+        createOffer("now");
+        assertThat(member.migrate("2", "ALTER TABLE offer ADD CHECK(date(ends) > '2000')")
+                        .getRefused())
+                .isEqualTo("constraint failed");
+    }
+
+    @Test
+    void a_check_with_a_date_function_but_no_clock_is_added_and_enforced() {
+        createOffer("1980-01-01");
+        assertThat(member.migrate("2", "ALTER TABLE offer ADD CHECK(date(ends, '+1 day') > '1980' AND ends <> 'now')")
+                        .hasCommitted())
+                .isTrue();
+        assertThatThrownBy(() -> member.transact(sql -> sql.update("INSERT INTO offer VALUES(3, '1975-01-01')")))
+                .isInstanceOf(SqlException.Constraint.class);
+    }
+
+    @Test
+    void a_replayed_check_is_rolled_back_when_a_later_statement_fails() throws Exception {
+        createOffer("1980-01-01");
+        byte[] before = member.dump();
+        Answer answer = applyUnchecked(
+                TABLE,
+                "ALTER TABLE offer ADD CHECK(ends > datetime('now'))",
+                "CREATE UNIQUE INDEX one_row ON offer(id > 0)");
+        assertThat(answer.getRefused()).contains("UNIQUE");
+        assertThat(member.dump()).isEqualTo(before);
+        assertThat(member.transact(sql -> sql.update("INSERT INTO offer VALUES(3, '1960')"))
+                        .hasCommitted())
+                .isTrue();
+    }
+
+    @Test
+    void a_dropped_parent_deletes_its_children_as_it_did_on_the_other_members() throws SQLException {
+        String tables = TABLE + "; CREATE TABLE bid(id INTEGER PRIMARY KEY, offer REFERENCES offer ON DELETE CASCADE)";
+        member.migrate("1", tables);
+        member.transact(
+                sql -> sql.update("INSERT INTO offer VALUES(1, '')") + sql.update("INSERT INTO bid VALUES(1, 1)"));
+        assertThat(applyUnchecked(tables, "DROP TABLE offer").hasCommitted()).isTrue();
+        assertThat(member.query("SELECT * FROM bid")).isEmpty();
+    }
+}

@@ -1,0 +1,125 @@
+package dev.multipaxos.sql;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongSupplier;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.sqlite.Function;
+
+/** The limits of a trial run on a member with a small heap, with a clock and a disk that the test controls. */
+class TrialLimitsTest {
+    private static final long HEAP_BYTES = 16 << 20;
+    private static final String NUMBERS =
+            "WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n LIMIT 20000) ";
+
+    private Connection connection;
+    private Statements statements;
+
+    @BeforeEach
+    void open() throws SQLException {
+        connection = Connections.inMemory();
+        statements = new Statements(connection);
+    }
+
+    @AfterEach
+    void close() throws SQLException {
+        connection.close();
+    }
+
+    private Rehearsal begin(LongSupplier nanoTime, LongSupplier freeDiskBytes) throws SQLException {
+        Recorder recorder = new Recorder();
+        Function.create(connection, Recorder.NAME, recorder);
+        Connections.run(connection, "CREATE TABLE t(id INTEGER PRIMARY KEY)");
+        Schema schema = Schema.read(connection, 1);
+        new Migrations(statements).createTriggers(schema);
+        Effort effort = new Effort(connection, HEAP_BYTES, nanoTime, freeDiskBytes);
+        effort.limit();
+        recorder.begin(effort);
+        return new Rehearsal(statements, recorder, schema, effort, false);
+    }
+
+    private Rehearsal begin() throws SQLException {
+        return begin(() -> 0, () -> Long.MAX_VALUE);
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            value = {
+                "SELECT zeroblob(2000000) | a value or row is larger than 1048576 bytes",
+                "SELECT b, b, b, b, b, b FROM (SELECT zeroblob(1000000) AS b) | a quarter of this member's heap",
+                NUMBERS + "SELECT i, i, i FROM n | a quarter of this member's heap",
+                NUMBERS + "INSERT INTO t SELECT i FROM n | a quarter of this member's heap"
+            })
+    void a_statement_that_needs_too_much_heap_fails(String sql, String message) throws SQLException {
+        Rehearsal trial = begin();
+        assertThatThrownBy(() -> trial.run(sql, List.of(), outcome -> outcome))
+                .isInstanceOf(SqlException.Failed.class)
+                .hasMessageContaining(message);
+    }
+
+    @Test
+    void a_statement_with_too_many_tokens_is_refused() throws SQLException {
+        Rehearsal trial = begin();
+        assertThatThrownBy(() -> trial.query("SELECT 1 IN (" + "1,".repeat(100_000) + "1)"))
+                .isInstanceOf(SqlException.Refused.class)
+                .hasMessageContaining("too long for this member's heap");
+    }
+
+    @Test
+    void an_error_that_quotes_a_large_value_is_shortened() throws SQLException {
+        Rehearsal trial = begin();
+        assertThatThrownBy(() -> trial.query("SELECT json_extract('{}', printf('%.*c', 500000, 'x'))"))
+                .satisfies(e ->
+                        assertThat(e.getMessage()).startsWith("bad JSON path").hasSizeLessThan(3_000));
+    }
+
+    @Test
+    void large_statements_and_arguments_do_not_stay_in_the_cache() throws SQLException {
+        Rehearsal trial = begin();
+        String large = "SELECT length('" + "x".repeat(100_000) + "')";
+        trial.queryLong(large);
+        trial.queryLong("SELECT length(?)", (Object) new byte[100_000]);
+        trial.queryLong("SELECT abs(?)", 1);
+        assertThat(statements.has(large)).isFalse();
+        assertThat(statements.has("SELECT length(?)")).isFalse();
+        assertThat(statements.has("SELECT abs(?)")).isTrue();
+    }
+
+    @Test
+    void a_statement_with_few_but_slow_instructions_is_interrupted() throws SQLException {
+        AtomicLong nanos = new AtomicLong();
+        Rehearsal trial = begin(() -> nanos.addAndGet(TimeUnit.SECONDS.toNanos(1)), () -> Long.MAX_VALUE);
+        assertThatThrownBy(() -> trial.queryLong(NUMBERS + "SELECT count(*) FROM n"))
+                .hasMessageContaining("does more than a member can do");
+    }
+
+    @Test
+    void time_between_statements_does_not_count() throws SQLException {
+        AtomicLong nanos = new AtomicLong();
+        Rehearsal trial = begin(nanos::get, () -> Long.MAX_VALUE);
+        trial.queryLong("SELECT 1");
+        nanos.addAndGet(TimeUnit.HOURS.toNanos(1));
+        assertThat(trial.queryLong(NUMBERS + "SELECT count(*) FROM n")).isEqualTo(20_000);
+    }
+
+    @Test
+    void a_statement_that_fills_the_disk_is_interrupted_while_space_is_left() throws SQLException {
+        AtomicLong nanos = new AtomicLong();
+        AtomicLong free = new AtomicLong(1_000);
+        Rehearsal trial = begin(() -> nanos.addAndGet(TimeUnit.MILLISECONDS.toNanos(10)), () -> free.addAndGet(-100));
+        assertThatThrownBy(() -> trial.queryLong(NUMBERS + "SELECT count(*) FROM n"))
+                .hasMessageContaining("free disk space");
+        assertThat(free).hasValue(400);
+    }
+}
