@@ -23,6 +23,8 @@ final class Effort extends ProgressHandler {
     private static final int BYTES_MAX = 64 << 20; // of values that are in the heap until the transaction ends
     private static final int VALUE_BYTES = 40; // of an object, besides what is in it
 
+    private static final String TOO_MUCH = "the transaction does more than a member can do between two commands: ";
+
     private final Connection connection;
     private final long heapBytes;
     private final LongSupplier nanoTime;
@@ -108,13 +110,13 @@ final class Effort extends ProgressHandler {
     @Nullable
     String exceeded() {
         if (calls > CALLS_MAX || bytes > BYTES_MAX || usedNanos > NANOS_MAX) {
-            return "the transaction does more than a member can do between two commands: read or change less at a"
-                    + " time, with an index if one is missing, or use read(…), which holds up nobody";
+            return TOO_MUCH + "read or change less at a time, with an index if one is missing,"
+                    + " or use read(…), which holds up nobody";
         } else if (fillsDisk) {
             return "half of the member's free disk space was used up while the transaction ran: sort or change fewer"
                     + " rows at a time";
         }
-        return heap.isSpent() ? heap.rowsTooLarge() : null;
+        return heap.isSpent() ? TOO_MUCH + heap.rowsTooLarge() : null;
     }
 
     @Override

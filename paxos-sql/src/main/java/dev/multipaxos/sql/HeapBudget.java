@@ -83,7 +83,7 @@ final class HeapBudget {
 
     String rowsTooLarge() {
         return "the rows need more than " + maxBytes
-                + " bytes, a quarter of this member's heap (-Xmx): read or change fewer rows at a time";
+                + " bytes, a quarter of this member's heap (-Xmx). Read or change fewer rows at a time";
     }
 
     String valueTooLarge() {

@@ -47,6 +47,7 @@ class TemporaryFilesTest {
     void scattered_updates_write_their_statement_journal_beside_the_database(@TempDir Path scratch) throws IOException {
         assumeTrue(Files.isDirectory(OPEN_FILES));
         Path directory = scratch.toRealPath().resolve("it's a member");
+        List<Path> ofOtherTests = temporaryFiles();
         List<Path> seen = new ArrayList<>();
         try (LocalMember member = new LocalMember(directory, log, moment -> {
             if (moment.equals("a step is written")) {
@@ -61,6 +62,7 @@ class TemporaryFilesTest {
             assertThat(member.transact(sql -> sql.update("UPDATE t SET v = 1")).hasCommitted())
                     .isTrue();
         }
+        seen.removeAll(ofOtherTests);
         assertThat(seen).isNotEmpty().allMatch(file -> file.startsWith(directory));
     }
 }
