@@ -234,7 +234,7 @@ public final class PaxosNode<C, R> implements AutoCloseable {
      * @throws IllegalArgumentException if the deadline is not positive
      */
     public CompletableFuture<EncryptionStatus> finishKeyRotation(Duration deadline) {
-        return runtime.finishKeyRotation(deadline, () -> {});
+        return runtime.finishKeyRotation(deadline);
     }
 
     /**

@@ -254,16 +254,11 @@ public final class NodeRuntime<C, R> {
      * As {@link dev.multipaxos.PaxosNode#finishKeyRotation}.
      *
      * @param deadline how long the caller waits
-     * @param afterSnapshot trims what this node's snapshot does not cover: the other groups of a host
      * @return the status of the storage afterwards
      */
-    public CompletableFuture<EncryptionStatus> finishKeyRotation(Duration deadline, Runnable afterSnapshot) {
+    public CompletableFuture<EncryptionStatus> finishKeyRotation(Duration deadline) {
         KeyRotation rotation = new KeyRotation(
-                settings.node(),
-                settings.storage(),
-                assembly.apply().isWitness(),
-                () -> snapshot(true).thenRun(afterSnapshot),
-                ending::get);
+                settings.node(), settings.storage(), assembly.apply().isWitness(), () -> snapshot(true), ending::get);
         return rotation.start(threads.forCallbacks("key-rotation"), callbacks, deadline(deadline) - time.nanoTime());
     }
 

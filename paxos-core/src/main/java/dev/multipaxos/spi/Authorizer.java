@@ -25,7 +25,7 @@ public interface Authorizer {
         CHANGE_MEMBERS,
         /**
          * Do what operators do: see a member's status, have another member lead, take snapshots, and copy the whole
-         * state and the log away.
+         * state and the log away. A caller with the certificate of a member may always see the status.
          */
         OPERATE
     }

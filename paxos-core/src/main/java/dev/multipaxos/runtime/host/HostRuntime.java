@@ -259,7 +259,7 @@ public final class HostRuntime {
 
     /** As {@link dev.multipaxos.PaxosHost#finishKeyRotation}. */
     public CompletableFuture<EncryptionStatus> finishKeyRotation(Duration deadline) {
-        return parts.catalogNode().calls().finishKeyRotation(deadline, parts.storage()::sweepAll);
+        return parts.catalogNode().calls().finishKeyRotation(deadline);
     }
 
     private static int count(List<GroupStatus> all, Predicate<GroupStatus> which) {

@@ -40,7 +40,6 @@ final class JournalSweep {
     private @Nullable LogCopy copy;
     private boolean isUnderWay;
     private boolean isImpatient; // snapshots have not come, so this sweep waits for no more
-    private boolean isAllRequested; // the next sweep begins at once, and is urgent
     private boolean wasTight; // when the last sweep began
     private long begunPosition;
     private long askedPosition; // when a snapshot was last asked for, or came
@@ -66,11 +65,6 @@ final class JournalSweep {
 
     boolean hasWork() {
         return isUnderWay && (copy != null || !ready.isEmpty() || asked.isEmpty() || mayVisit());
-    }
-
-    /** Requests a sweep that keeps nothing of the journal that was written before it. */
-    void requestAll() {
-        isAllRequested = true;
     }
 
     private boolean mayVisit() {
@@ -127,8 +121,7 @@ final class JournalSweep {
                     isTight() && (!wasTight || journal.position() - endedPosition > repeatedBytes + STEP_BYTES);
             urgent = mayMakeRoom ? journal.position() : journal.takeDamage();
         }
-        if (isAllRequested) {
-            isAllRequested = false;
+        if (journal.takeRolled()) { // a key rotation is being finished, so nothing older may stay
             journal.sync();
             urgent = journal.position();
         }

@@ -41,6 +41,7 @@ public final class SharedJournal {
     private final List<Runnable> awaiting = new ArrayList<>(); // the next force
     private DurableStorage.@Nullable Identity identity;
     private boolean unsynced;
+    private boolean hasRolled;
     private volatile long position;
 
     /**
@@ -180,7 +181,15 @@ public final class SharedJournal {
         sync();
         long oldKeysEnd = storage.rollJournal();
         position = storage.durablePosition();
+        hasRolled |= oldKeysEnd > 0;
         return oldKeysEnd;
+    }
+
+    /** {@return whether {@link #roll} has left segments under old keys since this was last called} */
+    boolean takeRolled() {
+        boolean rolled = hasRolled;
+        hasRolled = false;
+        return rolled;
     }
 
     /** Tells those who wait until their snapshots are durable. */

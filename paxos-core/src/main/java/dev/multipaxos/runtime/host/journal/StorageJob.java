@@ -53,11 +53,6 @@ public final class StorageJob implements Job {
         journal.later(() -> leaving.add(new Leaving(journal.part(number), then)));
     }
 
-    /** Requests a sweep that keeps nothing of the journal that was written before it. Any thread. */
-    public void sweepAll() {
-        journal.later(sweep::requestAll);
-    }
-
     /** {@return for how long the write lasts that is under way, in nanoseconds; 0 if there is none. Any thread} */
     public long writingNanos() {
         long since = writingSinceNanos;
