@@ -155,6 +155,19 @@ class TlsPageTest {
     }
 
     @Test
+    void members_see_each_others_status_although_the_authorizer_lets_nobody_operate() {
+        for (int id = 1; id <= 3; id++) {
+            start(id, judging(node(id)));
+        }
+        add();
+        PaxosNode<Long, Long> first = nodes.values().iterator().next();
+        while (!first.checkStopSafety(LONG).join().isSafe()) {
+            add();
+        }
+        assertThat(first.status().security().certificateExpiry()).isNotNull();
+    }
+
+    @Test
     void a_client_may_do_what_the_authorizer_of_the_page_says() {
         for (int id = 1; id <= 3; id++) {
             start(id, judging(node(id)));
