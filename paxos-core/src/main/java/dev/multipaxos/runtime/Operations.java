@@ -1,10 +1,14 @@
 package dev.multipaxos.runtime;
 
+import dev.multipaxos.Consistency;
+import dev.multipaxos.Freshness;
 import dev.multipaxos.NodeStatus;
+import dev.multipaxos.StateMachine;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.runtime.calls.ClientOutcomes;
 import dev.multipaxos.runtime.calls.HandOverCall;
 import dev.multipaxos.runtime.calls.OperatorDesk;
+import dev.multipaxos.runtime.calls.ReadCall;
 import dev.multipaxos.runtime.calls.SnapshotCall;
 import dev.multipaxos.runtime.calls.StatusText;
 import dev.multipaxos.runtime.loop.NodeSettings;
@@ -18,14 +22,17 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What operators want of this node, from outside of its process. Nothing of it needs a leader but the change of who
- * leads, and nothing holds up commands: snapshots and the log are read where members that lag have theirs from. Owned
+ * What operators want of this node, from outside of its process. Only a leadership transfer and a read barrier need
+ * a leader, and nothing holds up commands: snapshots and the log are read where members that lag have theirs from. Owned
  * by the event loop.
  */
 final class Operations implements OperatorDesk {
 
     /** Less than an operator waits for an answer. */
     private static final long HAND_OVER_NANOS = 5_000_000_000L;
+
+    /** A read barrier that has not been passed after this time fails, and the operator retries. */
+    private static final long READ_INDEX_NANOS = 5_000_000_000L;
 
     private static final int CALLS_MAX = 16;
     /** A part of the log has so many slots at most, for the heads of values have no place in a budget of bytes. */
@@ -42,6 +49,7 @@ final class Operations implements OperatorDesk {
     private final TurnClock clock;
     private final Supplier<NodeStatus> status;
     private final Room room = new Room(CALLS_MAX, 0);
+    private final Room barriers = new Room(CALLS_MAX, 0);
     private @Nullable CompletableFuture<Long> snapshot; // the last one that was taken for an operator
     private long snapshotReaches;
 
@@ -67,6 +75,7 @@ final class Operations implements OperatorDesk {
             case SNAPSHOT -> haveSnapshot(connection, asked);
             case SNAPSHOT_PART -> copySnapshot(connection, asked);
             case LOG -> copyLog(connection, asked);
+            case READ_INDEX -> readIndex(connection, asked);
         }
     }
 
@@ -104,6 +113,34 @@ final class Operations implements OperatorDesk {
         leadership.handOvers().add(call);
     }
 
+    /** Responds with the executed slot once it includes every command that was acknowledged before the request. */
+    private void readIndex(long connection, Operate asked) {
+        if (!barriers.enter(1, 0)) {
+            postpone(connection, asked);
+            return;
+        }
+        ReadCall<Long> read = new ReadCall<>(
+                barriers,
+                Freshness.of(Consistency.LINEARIZABLE),
+                StateMachine.Context::slot,
+                clock.nowNanos() + READ_INDEX_NANOS);
+        CompletableFuture<Void> unused = read.future().handle((slot, failure) -> {
+            if (failure == null) {
+                tell(connection, done(asked, slot, Bytes.EMPTY));
+            } else {
+                refuse(connection, asked, failure);
+            }
+            return null;
+        });
+        parts.reads().add(read.terms().guarantee(), read);
+    }
+
+    private Operated snapshotPending(Operate asked) {
+        long progress = parts.snapshots().writes() + 1; // members of earlier versions send 0
+        return new Operated(
+                asked.id(), Status.UNKNOWN, 0, progress, 0, Bytes.utf8("node " + node + " takes a snapshot"));
+    }
+
     /** Says which snapshot there is, once there is one that reaches the slot. */
     private void haveSnapshot(long connection, Operate asked) {
         CompletableFuture<Long> last = snapshot;
@@ -122,7 +159,7 @@ final class Operations implements OperatorDesk {
             if (last == null || last.isDone()) {
                 takeSnapshot();
             }
-            tell(connection, new Operated(asked.id(), Status.UNKNOWN, "node " + node + " takes a snapshot"));
+            tell(connection, snapshotPending(asked));
         }
     }
 

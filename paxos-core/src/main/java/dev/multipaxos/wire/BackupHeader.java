@@ -6,6 +6,7 @@ import com.google.protobuf.Parser;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.wire.proto.BackupProto.BackupHead;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * What a backup says of itself before its content.
@@ -15,8 +16,10 @@ import java.util.List;
  * @param node the member whose copy it is
  * @param slot the last slot of the snapshot, or the first one of the log
  * @param logTimeMillis the log time behind the last slot of the snapshot; 0 for the log
- * @param writtenMillis when it was taken, on the clock of the machine that did
+ * @param writtenMillis when the backup began, on the clock of the machine that took it
  * @param members where the members were
+ * @param isStale whether the snapshot was taken without the confirmation of a quorum
+ * @param encryption how the content is encrypted; null if it is not
  */
 public record BackupHeader(
         boolean isLog,
@@ -25,10 +28,23 @@ public record BackupHeader(
         long slot,
         long logTimeMillis,
         long writtenMillis,
-        List<Contact> members) {
+        List<Contact> members,
+        boolean isStale,
+        @Nullable Encryption encryption) {
 
-    /** The highest format that is read, and the one that is written. */
-    public static final int FORMAT = 1;
+    /** The highest format that is read. Only encrypted files are written in it. */
+    public static final int FORMAT = 2;
+
+    private static final int PLAIN_FORMAT = 1;
+
+    /**
+     * The parameters of an encrypted file.
+     *
+     * @param keyId the id of the operator's key
+     * @param salt random bytes that give the file a key of its own
+     * @param keyCheck derived from the key and the salt, so that a wrong key is not reported as damage
+     */
+    public record Encryption(String keyId, Bytes salt, long keyCheck) {}
 
     private static final Parser<BackupHead> PARSER = Head.parser(BackupHead.parser());
 
@@ -37,17 +53,51 @@ public record BackupHeader(
         members = List.copyOf(members);
     }
 
+    /** Creates the header of a file that is neither stale nor encrypted. */
+    public BackupHeader(
+            boolean isLog,
+            FoundingRecord founding,
+            int node,
+            long slot,
+            long logTimeMillis,
+            long writtenMillis,
+            List<Contact> members) {
+        this(isLog, founding, node, slot, logTimeMillis, writtenMillis, members, false, null);
+    }
+
+    /** {@return this header for an encrypted file} */
+    public BackupHeader withEncryption(Encryption parameters) {
+        return new BackupHeader(
+                isLog, founding, node, slot, logTimeMillis, writtenMillis, members, isStale, parameters);
+    }
+
+    /** {@return the id of the key; empty if the file is not encrypted} */
+    public String keyId() {
+        return encryption == null ? "" : encryption.keyId();
+    }
+
+    /** {@return the id of the cluster that was backed up} */
+    public long cluster() {
+        return FoundingRecordCodec.clusterId(FoundingRecordCodec.encode(founding));
+    }
+
     /** {@return the encoding} */
     public Bytes encode() {
         Bytes record = FoundingRecordCodec.encode(founding);
         BackupHead.Builder proto = BackupHead.newBuilder()
-                .setFormat(FORMAT)
+                .setFormat(encryption == null ? PLAIN_FORMAT : FORMAT)
                 .setLog(isLog)
                 .setFoundingRecord(ByteString.copyFrom(record.array(), record.offset(), record.length()))
                 .setNode(node)
                 .setSlot(slot)
                 .setLogTimeMillis(logTimeMillis)
-                .setWrittenMillis(writtenMillis);
+                .setWrittenMillis(writtenMillis)
+                .setStale(isStale);
+        if (encryption != null) {
+            proto.setKeyId(encryption.keyId())
+                    .setSalt(ByteString.copyFrom(encryption.salt().toArray()))
+                    .setKeyCheck(encryption.keyCheck());
+        }
         members.forEach(member -> proto.addMembers(RegisterCodec.toProto(member)));
         return Bytes.wrap(proto.build().toByteArray());
     }
@@ -70,6 +120,9 @@ public record BackupHeader(
             throw Head.bad("the backup has format " + proto.getFormat() + ", this version reads up to " + FORMAT
                     + "; a newer one may have written it");
         }
+        if (proto.getFormat() != PLAIN_FORMAT && proto.getKeyId().isEmpty()) {
+            throw Head.bad("the backup is encrypted, but names no key");
+        }
         return new BackupHeader(
                 proto.getLog(),
                 FoundingRecordCodec.decode(Bytes.wrap(proto.getFoundingRecord().toByteArray())),
@@ -77,6 +130,11 @@ public record BackupHeader(
                 Head.slot(proto.getSlot()),
                 proto.getLogTimeMillis(),
                 proto.getWrittenMillis(),
-                RegisterCodec.contacts(proto.getMembersList()));
+                RegisterCodec.contacts(proto.getMembersList()),
+                proto.getStale(),
+                proto.getFormat() == PLAIN_FORMAT
+                        ? null
+                        : new Encryption(
+                                proto.getKeyId(), Bytes.wrap(proto.getSalt().toByteArray()), proto.getKeyCheck()));
     }
 }

@@ -262,7 +262,12 @@ public sealed interface ClientMessage {
         /** Send a part of it. */
         SNAPSHOT_PART,
         /** Send what is chosen from a slot on. */
-        LOG
+        LOG,
+        /**
+         * Pass a linearizable read barrier, and return the last executed slot. A member that does not know this task
+         * treats it as {@link #STATUS}.
+         */
+        READ_INDEX
     }
 
     /**

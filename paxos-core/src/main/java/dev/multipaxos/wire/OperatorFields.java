@@ -28,6 +28,7 @@ final class OperatorFields {
                         .setChecksum(asked.checksum())
                         .setOffset(asked.offset())
                         .setMaxBytes(asked.maxBytes())
+                        .setReadIndex(asked.task() == Task.READ_INDEX)
                         .build());
     }
 
@@ -48,7 +49,7 @@ final class OperatorFields {
         ClientProto.Operate asked = Head.readMessage(in, OPERATE);
         return new Operate(
                 asked.getId(),
-                fromNumber(asked.getTaskValue()),
+                task(asked),
                 (int) Head.notNegative("the id of who shall lead", asked.getNode()),
                 Head.notNegative("a slot", asked.getSlot()),
                 Head.notNegative("the size of a snapshot", asked.getBytes()),
@@ -70,7 +71,7 @@ final class OperatorFields {
 
     private static int toNumber(Task task) {
         return switch (task) {
-            case STATUS -> ClientProto.Task.TASK_STATUS_VALUE;
+            case STATUS, READ_INDEX -> ClientProto.Task.TASK_STATUS_VALUE;
             case HAND_OVER -> ClientProto.Task.TASK_HAND_OVER_VALUE;
             case SNAPSHOT -> ClientProto.Task.TASK_SNAPSHOT_VALUE;
             case SNAPSHOT_PART -> ClientProto.Task.TASK_SNAPSHOT_PART_VALUE;
@@ -78,9 +79,10 @@ final class OperatorFields {
         };
     }
 
-    private static Task fromNumber(int number) throws WireException {
+    private static Task task(ClientProto.Operate asked) throws WireException {
+        int number = asked.getTaskValue();
         return switch (number) {
-            case ClientProto.Task.TASK_STATUS_VALUE -> Task.STATUS;
+            case ClientProto.Task.TASK_STATUS_VALUE -> asked.getReadIndex() ? Task.READ_INDEX : Task.STATUS;
             case ClientProto.Task.TASK_HAND_OVER_VALUE -> Task.HAND_OVER;
             case ClientProto.Task.TASK_SNAPSHOT_VALUE -> Task.SNAPSHOT;
             case ClientProto.Task.TASK_SNAPSHOT_PART_VALUE -> Task.SNAPSHOT_PART;

@@ -7,9 +7,11 @@ import dev.multipaxos.wire.ClientMessage.Operate;
 import dev.multipaxos.wire.ClientMessage.Operated;
 import dev.multipaxos.wire.ClientMessage.Status;
 import dev.multipaxos.wire.ClientMessage.Task;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.Iterator;
 import java.util.Map;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,6 +30,7 @@ final class SnapshotCopies {
     private static final class Copy {
         private final SnapshotStore.Reader reader;
         private long heardNanos;
+        private boolean isActive; // a part has been requested, and the last part has not been sent
 
         Copy(SnapshotStore.Reader reader) {
             this.reader = reader;
@@ -67,19 +70,23 @@ final class SnapshotCopies {
                     "this node has no snapshot that reaches slot " + asked.slot()
                             + ": nothing was executed yet, or `restore` has left a part of the last one unread. Ask another member");
         }
-        return copy(id, nowNanos) == null
-                ? busy(asked)
-                : new Operated(asked.id(), Status.OK, id.slot(), id.bytes(), id.checksum(), Bytes.EMPTY);
+        copy(id, nowNanos); // The operator may not want a copy, so the response does not wait for a free place.
+        return new Operated(asked.id(), Status.OK, id.slot(), id.bytes(), id.checksum(), Bytes.EMPTY);
     }
 
     private Operated part(Operate asked, long nowNanos) throws StorageException {
         SnapshotStore.Id id = new SnapshotStore.Id(group, asked.slot(), asked.bytes(), asked.checksum());
         Copy copy = copy(id, nowNanos); // which stays though its turn may come late
-        if (copy == null || !throttle.isOpen(nowNanos)) {
+        if (copy == null) {
+            return busy(asked);
+        }
+        copy.isActive = true;
+        if (!throttle.isOpen(nowNanos)) {
             return busy(asked);
         }
         Bytes part = copy.reader.read(asked.offset(), Math.max(1, Math.min(asked.maxBytes(), partBytesMax)));
         throttle.take(part.length());
+        copy.isActive = asked.offset() + part.length() < id.bytes();
         return new Operated(asked.id(), Status.OK, id.slot(), id.bytes(), id.checksum(), part);
     }
 
@@ -90,7 +97,7 @@ final class SnapshotCopies {
     private @Nullable Copy copy(SnapshotStore.Id id, long nowNanos) throws StorageException {
         Copy copy = open.get(id);
         if (copy == null) {
-            if (open.size() == OPEN_MAX) {
+            if (open.size() == OPEN_MAX && !releaseInactive()) {
                 return null;
             }
             SnapshotStore.Reader reader = store.open(id);
@@ -105,6 +112,16 @@ final class SnapshotCopies {
         }
         copy.heardNanos = nowNanos;
         return copy;
+    }
+
+    /** Releases the oldest snapshot whose copy has finished or never began. {@return whether there was one} */
+    private boolean releaseInactive() {
+        Optional<SnapshotStore.Id> oldest = open.entrySet().stream()
+                .filter(entry -> !entry.getValue().isActive)
+                .map(Map.Entry::getKey)
+                .min(Comparator.comparingLong(SnapshotStore.Id::slot));
+        oldest.map(open::remove).ifPresent(copy -> copy.reader.close());
+        return oldest.isPresent();
     }
 
     /** Lets go of what nobody copies any more. */

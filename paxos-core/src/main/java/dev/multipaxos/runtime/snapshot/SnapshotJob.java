@@ -13,6 +13,7 @@ import dev.multipaxos.spi.SnapshotStore;
 import dev.multipaxos.spi.StorageException;
 import dev.multipaxos.wire.FoundingRecord;
 import java.io.IOException;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -63,6 +64,7 @@ public final class SnapshotJob implements Job {
     private volatile boolean onTrial;
     private volatile LongSupplier vouchedUpTo = () -> Long.MAX_VALUE;
     private volatile boolean finished;
+    private final AtomicLong writes = new AtomicLong();
 
     public SnapshotJob(
             int node,
@@ -173,6 +175,11 @@ public final class SnapshotJob implements Job {
         return !onTrial || state.slot() <= vouchedUpTo.getAsLong();
     }
 
+    /** {@return how many buffers of snapshots have been written since the start; any thread} */
+    long writes() {
+        return writes.get();
+    }
+
     /** {@return whether a state waits to be written, or a snapshot to count} */
     public boolean hasWork() {
         synchronized (lock) {
@@ -224,7 +231,10 @@ public final class SnapshotJob implements Job {
         int group = founding.group();
         try (SnapshotStore.Writer writer =
                 isTried ? store.createOnTrial(group, state.slot()) : store.create(group, state.slot())) {
-            SnapshotOutput out = new SnapshotOutput(writer, () -> finished);
+            SnapshotOutput out = new SnapshotOutput(writer, () -> {
+                writes.incrementAndGet(); // the stream checks before each write to the store
+                return finished;
+            });
             long now = time.currentTimeMillis();
             try {
                 state.writeTo(out, founding, now);

@@ -204,6 +204,11 @@ public final class Snapshots {
         call.succeed(view.slot());
     }
 
+    /** {@return a counter that grows while a snapshot is being written; any thread} */
+    public long writes() {
+        return job.writes();
+    }
+
     /** {@return whether the state machine has not got back yet what the disk had lost of the log; any thread} */
     public boolean isRebuilding() {
         return repair.isRebuilding();

@@ -42,6 +42,23 @@ class SnapshotCopiesTest {
     }
 
     @Test
+    void snapshots_whose_copies_finished_or_never_began_do_not_delay_the_next_copy() {
+        assertThat(copies.answer(part(100), 0).status()).isEqualTo(Status.OK); // this copy stays active
+        for (int slot = 10; slot < 30; slot++) {
+            SnapshotStore.Id next = store.put(slot, new byte[8]);
+            assertThat(copies.answer(new Operate(Task.SNAPSHOT, 0, slot), slot * SECOND)
+                            .status())
+                    .isEqualTo(Status.OK);
+            if (slot >= 20) {
+                Operate whole = new Operate(1, Task.SNAPSHOT_PART, 0, slot, next.bytes(), next.checksum(), 0, 100);
+                assertThat(copies.answer(whole, slot * SECOND).status()).isEqualTo(Status.OK);
+            }
+        }
+        assertThat(store.openReaders).isEqualTo(4);
+        assertThat(copies.answer(part(100), 30 * SECOND).status()).isEqualTo(Status.OK);
+    }
+
+    @Test
     void a_copy_is_held_to_the_rate() {
         assertThat(copies.answer(part(1_000), 0).status()).isEqualTo(Status.OK);
         assertThat(copies.answer(part(1_000), SECOND / 2).status()).isEqualTo(Status.OVERLOADED);
