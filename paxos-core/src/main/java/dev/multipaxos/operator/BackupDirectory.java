@@ -1,16 +1,18 @@
 package dev.multipaxos.operator;
 
-import dev.multipaxos.bytes.Bytes;
-import dev.multipaxos.core.Record;
+import dev.multipaxos.wire.BackupHeader;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Locale;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
- * A directory with backups and the log behind them: {@code backup-SLOT.paxos} ends with its slot, {@code
- * log-SLOT.paxos} begins with it. The last file of the log may end anywhere; what is not whole in it is passed over.
+ * A directory with backups and the log between them. {@code backup-SLOT.paxos} ends with its slot, {@code
+ * log-SLOT.paxos} begins with its slot, and {@code PROGRESS} is a {@link BackupProgress}. Log files may overlap, and a
+ * crash may have ended one inside a part.
  */
 record BackupDirectory(Path place) {
     private static final String ENDING = ".paxos";
@@ -23,8 +25,18 @@ record BackupDirectory(Path place) {
         return place.resolve(name("log-", slot));
     }
 
+    Path progress() {
+        return place.resolve("PROGRESS");
+    }
+
     private static String name(String kind, long slot) {
-        return kind + String.format("%019d", slot) + ENDING;
+        return kind + String.format(Locale.ROOT, "%019d", slot) + ENDING;
+    }
+
+    /** {@return the slot in a file's name, which is known even if the file is damaged; 0 if the name has none} */
+    static long slotOf(Path file) {
+        String name = String.valueOf(file.getFileName());
+        return name.matches("(backup|log)-[0-8][0-9]{18}\\.paxos") ? Long.parseLong(name.replaceAll("\\D", "")) : 0;
     }
 
     /** {@return the backups, the one with the lowest slot first} */
@@ -32,42 +44,50 @@ record BackupDirectory(Path place) {
         return files("backup-");
     }
 
-    /** {@return the files of the log, the one with the lowest slot first} */
+    /** {@return the log files, the one with the lowest slot first} */
     List<Path> logs() throws IOException {
         return files("log-");
     }
 
-    private List<Path> files(String kind) throws IOException {
+    /** {@return the files with this prefix and the ending of backups, sorted by name} */
+    List<Path> files(String prefix) throws IOException {
         try (Stream<Path> all = Files.list(place)) {
             return all.filter(file -> {
                         String name = file.getFileName().toString();
-                        return name.startsWith(kind) && name.endsWith(ENDING);
+                        return name.startsWith(prefix) && name.endsWith(ENDING);
                     })
                     .sorted()
                     .toList();
         }
     }
 
-    /** {@return the last slot of the log that is here; 0 if there is none} */
+    /** {@return the header of the newest backup that has a readable one, or else of such a log file; or null} */
+    @Nullable
+    BackupHeader newestHeader() throws IOException {
+        List<Path> files = Stream.concat(logs().stream(), backups().stream()).toList();
+        for (int i = files.size() - 1; i >= 0; i--) {
+            try (BackupInput in = BackupInput.open(files.get(i))) {
+                return in.header();
+            } catch (IOException e) {
+                String unused = FileCheck.describe(files.get(i), e); // The caller checks and reports the files.
+            }
+        }
+        return null;
+    }
+
+    /** {@return the last readable slot of the newest log file that has any; 0 if there is none} */
     long lastSlot() throws IOException {
         List<Path> logs = logs();
         long last = 0;
-        for (int i = logs.size() - 1; i >= 0 && last == 0; i--) { // all files before one that holds any end earlier
-            last = lastSlot(logs.get(i));
+        for (int i = logs.size() - 1; i >= 0 && last == 0; i--) {
+            last = FileCheck.ofLog(logs.get(i), null).lastSlot();
         }
         return last;
     }
 
-    private static long lastSlot(Path log) throws IOException {
-        long last = 0;
-        try (BackupInput in = BackupInput.openLog(log)) {
-            Bytes part = in == null ? null : in.nextOfLog();
-            while (in != null && part != null) {
-                List<Record.Chosen> slots = BackupPast.decode(log, part);
-                last = slots.isEmpty() ? last : slots.get(slots.size() - 1).slot();
-                part = in.nextOfLog();
-            }
-        }
-        return last;
+    /** {@return the stored progress record with its check; null if the directory has none} */
+    @Nullable
+    FileCheck checkProgress(@Nullable BackupKeys keys) throws IOException {
+        return Files.exists(progress()) ? FileCheck.ofProgress(progress(), keys) : null;
     }
 }

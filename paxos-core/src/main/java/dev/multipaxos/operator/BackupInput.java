@@ -1,7 +1,9 @@
 package dev.multipaxos.operator;
 
 import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.core.Record;
 import dev.multipaxos.wire.BackupHeader;
+import dev.multipaxos.wire.LogPart;
 import dev.multipaxos.wire.WireException;
 import java.io.BufferedInputStream;
 import java.io.Closeable;
@@ -13,6 +15,7 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
@@ -29,9 +32,14 @@ final class BackupInput implements Closeable {
 
     private final Path file;
     private final DataInputStream in;
+    private final Bytes encodedHeader;
     private final BackupHeader header;
+    private @Nullable BackupCipher cipher;
     private int checksum = NO_CHECKSUM;
-    private String damage = "";
+    private long offset = Long.BYTES; // of the next part
+    private long partOffset;
+    private long lastSlot;
+    private boolean isEnded;
 
     private BackupInput(Path file, InputStream in) throws IOException {
         this.file = file;
@@ -40,28 +48,18 @@ final class BackupInput implements Closeable {
         if (magic.length < Long.BYTES) {
             throw cut();
         } else if (ByteBuffer.wrap(magic).getLong() != MAGIC) {
-            throw new IOException(file + " is no backup");
+            throw new IOException(file + " is no backup, or its first bytes are damaged");
         }
-        Bytes first = next();
-        if (first == null) {
-            throw new IOException(file + " is a backup of nothing");
-        }
+        encodedHeader = frame();
         try {
-            header = BackupHeader.decode(first);
+            header = BackupHeader.decode(encodedHeader);
         } catch (WireException e) {
             throw new IOException(file + ": " + e.getMessage(), e);
         }
+        lastSlot = header.slot() - 1;
     }
 
-    /** {@return what reads a part of the log; null if not even its begin was written} */
-    static @Nullable BackupInput openLog(Path file) throws IOException {
-        try {
-            return open(file);
-        } catch (EOFException e) {
-            return null;
-        }
-    }
-
+    /** Opens a file and reads its header. */
     static BackupInput open(Path file) throws IOException {
         InputStream in = Files.newInputStream(file);
         try {
@@ -87,70 +85,136 @@ final class BackupInput implements Closeable {
         return header;
     }
 
+    /** Authenticates and decrypts the following parts. Without keys, encrypted parts have only their checksums checked. */
+    void unlock(@Nullable BackupKeys keys) throws IOException {
+        BackupHeader.Encryption encryption = header.encryption();
+        if (keys != null && encryption != null) {
+            cipher = new BackupCipher(BackupCipher.Key.of(file, encryption, keys), encodedHeader);
+        } else if (keys != null && keys.requiresEncryption()) {
+            throw new IOException(file + " is not encrypted, and encryption is required");
+        }
+    }
+
+    /** As {@link #unlock}, but fails if the content stays unreadable. */
+    void requireUnlocked(@Nullable BackupKeys keys) throws IOException {
+        unlock(keys);
+        if (!isReadable()) {
+            throw new IOException(needsKey(file, header));
+        }
+    }
+
+    static String needsKey(Path file, BackupHeader header) {
+        return file + " is encrypted with key '" + header.keyId() + "': name the file that has it with --keys";
+    }
+
+    boolean isReadable() {
+        return header.encryption() == null || cipher != null;
+    }
+
     /**
-     * {@return the next part; null behind the last}
+     * {@return the next part, which is still encrypted unless {@link #isReadable}; null after the last}
      *
-     * @throws EOFException if it was not written to its end
-     * @throws IOException if it is not what was written
+     * @throws EOFException if the file ends early
+     * @throws IOException if the file is damaged
      */
-    @Nullable
-    Bytes next() throws IOException {
-        int length;
-        byte[] bytes;
-        int expected;
+    private @Nullable Bytes next() throws IOException {
+        if (isEnded) {
+            return null;
+        }
+        Bytes part = frame();
+        if (header.encryption() == null) {
+            return part.length() == 0 ? end() : part;
+        } else if (part.length() < BackupCipher.OVERHEAD_BYTES) {
+            throw damaged("the authenticated end is missing");
+        }
+        Bytes content = cipher == null ? part : cipher.decrypt(part);
+        if (content == null) {
+            throw damaged("a part is not authentic, so the file was altered");
+        } else if (part.length() > BackupCipher.OVERHEAD_BYTES) {
+            return content;
+        } else if (frame().length() > 0) {
+            throw damaged("a part follows the end");
+        }
+        return end();
+    }
+
+    private @Nullable Bytes end() throws IOException {
+        isEnded = true;
+        partOffset = offset;
+        if (in.read() >= 0) {
+            throw damaged("bytes follow the end");
+        }
+        return null;
+    }
+
+    private Bytes frame() throws IOException {
+        partOffset = offset;
         try {
-            length = in.readInt();
-            bytes = length < 0 || length > PART_BYTES_MAX ? new byte[0] : in.readNBytes(length);
-            expected = in.readInt();
+            int length = in.readInt();
+            if (length < 0 || length > PART_BYTES_MAX) {
+                throw damaged("a part has an impossible length");
+            }
+            Bytes part = Bytes.wrap(in.readNBytes(length));
+            checksum = checksum(checksum, part);
+            if (in.readInt() != checksum) {
+                throw damaged("a part does not match its checksum");
+            }
+            offset += length + 2L * Integer.BYTES;
+            return part;
         } catch (EOFException e) {
             throw cut();
         }
-        Bytes part = Bytes.wrap(bytes);
-        int found = checksum(checksum, part);
-        if (bytes.length != length || found != expected) {
-            throw new DamagedBackup(file);
+    }
+
+    /** Checks all remaining parts, and the end. */
+    void readToEnd() throws IOException {
+        while (!isEnded) {
+            next();
         }
-        checksum = found;
-        return length == 0 ? null : part;
     }
 
     /**
-     * {@return the next part of the log; null behind the last one that is whole} Its copy may have been ended at any
-     * moment, and a power failure leaves anything there.
+     * {@return the slots of the next part of a log, none unless {@link #isReadable}; null at the end of the file}
+     *
+     * @throws EOFException if the file ends inside a part
+     * @throws IOException if the file is damaged
      */
     @Nullable
-    Bytes nextOfLog() throws IOException {
+    List<Record.Chosen> nextOfLog() throws IOException {
+        in.mark(1);
+        boolean isAtEnd = in.read() < 0;
+        in.reset();
+        Bytes part = isAtEnd ? null : next();
+        if (part == null) {
+            return null;
+        } else if (!isReadable()) {
+            lastSlot = part.toByteBuffer().getLong();
+            return List.of();
+        }
+        List<Record.Chosen> slots;
         try {
-            return next();
-        } catch (EOFException e) {
-            return null;
-        } catch (DamagedBackup e) {
-            damage = e.getMessage();
-            return null;
+            slots = LogPart.decode(part);
+        } catch (WireException e) {
+            throw new IOException(file + ": " + e.getMessage(), e);
         }
+        if (slots.get(0).slot() != lastSlot + 1) {
+            throw damaged("slot " + slots.get(0).slot() + " follows slot " + lastSlot);
+        }
+        lastSlot += slots.size();
+        return slots;
     }
 
-    /** {@return what is wrong behind the last part of the log that was read; empty if nothing is} */
-    String damage() {
-        return damage;
+    /** {@return the last slot of the part that {@link #nextOfLog} returned last} */
+    long lastSlot() {
+        return lastSlot;
     }
 
-    /** A part is not what was written. */
-    private static final class DamagedBackup extends IOException {
-        private static final long serialVersionUID = 1;
-
-        DamagedBackup(Path file) {
-            super(file + " is damaged: a part of it is not what was written. Take another copy of it");
-        }
-
-        @Override
-        public String getMessage() {
-            return String.valueOf(super.getMessage());
-        }
+    private IOException damaged(String how) {
+        return new IOException(file + " is damaged at offset " + partOffset + ": " + how);
     }
 
     private EOFException cut() {
-        return new EOFException(file + " ends before its end: it was not written whole, or not copied whole");
+        return new EOFException(file + " ends before its end: it is damaged, or was not written or copied completely");
     }
 
     /** {@return all that follows, as one stream, which need not be closed} */

@@ -5,33 +5,50 @@ import dev.multipaxos.wire.BackupHeader;
 import java.io.DataOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Writes a backup, from the first byte to the last. It is a sequence of parts, each behind its length and followed by a
- * checksum over the checksum before, length and part; a part of no bytes ends it. The first part is the header.
+ * Writes a backup as a sequence of parts. Each part has its length, its bytes, and a checksum over the previous
+ * checksum, the length and the bytes. The first part is the header, and an empty part ends the file. With a key, the
+ * parts between these two are encrypted by a {@link BackupCipher}.
  */
 final class BackupOutput {
     private final DataOutputStream out;
+    private final @Nullable BackupCipher cipher;
     private int checksum = BackupInput.NO_CHECKSUM;
 
-    /** Begins a backup; the stream stays the caller's. */
-    BackupOutput(OutputStream out, BackupHeader header) throws IOException {
+    /** Writes the header. The caller closes the stream. */
+    BackupOutput(OutputStream out, BackupHeader header, BackupCipher.@Nullable Key key) throws IOException {
+        Bytes encoded = (key == null ? header : header.withEncryption(key.newFile())).encode();
         this.out = new DataOutputStream(out);
+        this.cipher = key == null ? null : new BackupCipher(key, encoded);
         this.out.writeLong(BackupInput.MAGIC);
-        write(header.encode());
+        frame(encoded);
     }
 
-    /** Adds a part, which must not be empty. */
+    /** Adds a part of a snapshot, which must not be empty. */
     void write(Bytes part) throws IOException {
+        writeLog(part, 0);
+    }
+
+    /** Adds a part of the log, which must not be empty. */
+    void writeLog(Bytes part, long lastSlot) throws IOException {
+        frame(cipher == null ? part : cipher.encrypt(lastSlot, part));
+    }
+
+    /** Marks the end of the file. */
+    void end() throws IOException {
+        if (cipher != null) {
+            frame(cipher.encrypt(0, Bytes.EMPTY));
+        }
+        frame(Bytes.EMPTY);
+        out.flush();
+    }
+
+    private void frame(Bytes part) throws IOException {
         checksum = BackupInput.checksum(checksum, part);
         out.writeInt(part.length());
         out.write(part.array(), part.offset(), part.length());
         out.writeInt(checksum);
-    }
-
-    /** Says that nothing follows. */
-    void end() throws IOException {
-        write(Bytes.EMPTY);
-        out.flush();
     }
 }

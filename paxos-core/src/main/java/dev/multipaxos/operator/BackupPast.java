@@ -1,73 +1,156 @@
 package dev.multipaxos.operator;
 
-import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.core.Record;
+import dev.multipaxos.operator.BackupReport.Slots;
 import dev.multipaxos.wire.BackupHeader;
 import dev.multipaxos.wire.FoundingRecord;
-import dev.multipaxos.wire.LogPart;
-import dev.multipaxos.wire.WireException;
+import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
-/** The past that a backup holds; and, in a directory that {@link BackupDirectory} writes, the log behind it. */
+/**
+ * The past in a backup file, or in a {@link BackupDirectory}: the newest intact backup and the log after it. Damaged
+ * files are skipped, and whatever is missing as a result is reported by {@link #missing}.
+ */
 final class BackupPast implements Past {
     private final Path snapshot;
     private final BackupHeader header;
-    private final List<Path> logs;
-    private final long laterSlot; // that of the newest backup, which may be a later one; 0 if it is the only one
-    private String trouble = "";
+    private final @Nullable BackupKeys keys;
+    private final List<String> warnings = new ArrayList<>();
+    private List<Path> logs = List.of();
+    private long expectedSlot; // the directory is known to have held this slot
+    private long completeMillis;
+    private boolean hasProgress;
+    private String unproven = ""; // why the end of the log cannot be trusted
+    private List<String> logProblems = List.of();
+    private String missing = "";
 
-    private BackupPast(Path snapshot, BackupHeader header, List<Path> logs, long laterSlot) {
-        this.laterSlot = laterSlot;
-        this.snapshot = snapshot;
-        this.header = header;
-        this.logs = logs;
+    private BackupPast(FileCheck backup, @Nullable BackupKeys keys) {
+        this.snapshot = backup.file();
+        this.header = backup.requireHeader();
+        this.keys = keys;
+        this.completeMillis = BackupProgress.of(header).completeMillis();
+        if (header.isStale()) {
+            warnings.add(staleWarning(snapshot));
+        }
     }
 
     /**
-     * Opens a backup, or of a directory the newest one that is not behind a slot and a time.
+     * Opens a backup, or the newest intact backup of a directory that is not after the slot and the time. The backup is
+     * read completely.
      *
      * @throws IOException if there is none
      */
-    static BackupPast open(Path place, long upToSlot, long upToMillis) throws IOException {
-        if (!Files.isDirectory(place)) {
-            BackupHeader header = header(place);
-            if (header.isLog()) {
-                throw new IOException(
-                        place + " holds a part of the log only: name the directory with the backup before it");
-            }
-            if (header.slot() > upToSlot || header.logTimeMillis() > upToMillis) {
-                throw new IOException(place + " holds the state behind slot " + header.slot() + ", of "
-                        + Instant.ofEpochMilli(header.logTimeMillis()) + ", and nothing older");
-            }
-            return new BackupPast(place, header, List.of(), 0);
+    static BackupPast open(Path place, long upToSlot, long upToMillis, @Nullable BackupKeys keys) throws IOException {
+        if (Files.isDirectory(place)) {
+            return open(new BackupDirectory(place), upToSlot, upToMillis, keys);
         }
-        BackupDirectory directory = new BackupDirectory(place);
-        Path found = null;
-        BackupHeader newest = null; // that is old enough
-        long laterSlot = 0;
-        for (Path file : directory.backups()) {
-            BackupHeader header = header(file);
-            laterSlot = header.slot();
-            if (header.slot() <= upToSlot && header.logTimeMillis() <= upToMillis) {
-                found = file;
-                newest = header;
-            }
+        FileCheck check = check(place, keys);
+        if (!check.isIntact()) {
+            throw new IOException(check.problem());
         }
-        if (found == null || newest == null) {
-            throw new IOException(place + " holds " + (laterSlot == 0 ? "no backup" : "no backup so old"));
+        BackupHeader header = check.requireHeader();
+        if (header.slot() > upToSlot || header.logTimeMillis() > upToMillis) {
+            throw new IOException(place + " holds the state after slot " + header.slot() + ", of "
+                    + Instant.ofEpochMilli(header.logTimeMillis()) + ", and nothing older");
         }
-        return new BackupPast(found, newest, directory.logs(), laterSlot);
+        return new BackupPast(check, keys);
     }
 
-    static BackupHeader header(Path file) throws IOException {
-        try (BackupInput in = BackupInput.open(file)) {
-            return in.header();
+    private static FileCheck check(Path file, @Nullable BackupKeys keys) throws IOException {
+        FileCheck check = FileCheck.ofBackup(file, keys);
+        return check.isIntact()
+                        && keys == null
+                        && !check.requireHeader().keyId().isEmpty()
+                ? new FileCheck(file, check.header(), 0, BackupInput.needsKey(file, check.requireHeader()), false)
+                : check;
+    }
+
+    private static BackupPast open(BackupDirectory directory, long upToSlot, long upToMillis, @Nullable BackupKeys keys)
+            throws IOException {
+        // This is read first, because the log of a directory in use grows meanwhile.
+        FileCheck progress = directory.checkProgress(keys);
+        List<Path> backups = directory.backups();
+        List<String> skipped = new ArrayList<>();
+        for (int i = backups.size() - 1; i >= 0; i--) {
+            if (isAfter(backups.get(i), upToSlot, upToMillis)) {
+                continue;
+            }
+            FileCheck check = check(backups.get(i), keys);
+            if (check.isIntact()) {
+                BackupPast past = new BackupPast(check, keys);
+                skipped.forEach(problem -> past.warnings.add(problem + ". An older backup is used instead"));
+                past.addLog(directory, progress, BackupDirectory.slotOf(backups.get(backups.size() - 1)));
+                return past;
+            }
+            skipped.add(check.problem());
         }
+        throw new IOException(directory.place() + " holds no "
+                + (!skipped.isEmpty()
+                        ? "usable backup:\n  " + String.join("\n  ", skipped)
+                        : backups.isEmpty() ? "backup" : "backup so old"));
+    }
+
+    private static boolean isAfter(Path backup, long slot, long millis) {
+        try (BackupInput in = BackupInput.open(backup)) {
+            return in.header().slot() > slot || in.header().logTimeMillis() > millis;
+        } catch (IOException e) {
+            return BackupDirectory.slotOf(backup) > slot; // Otherwise the caller checks the file and reports it.
+        }
+    }
+
+    private void addLog(BackupDirectory directory, @Nullable FileCheck progress, long newestBackup) throws IOException {
+        logs = directory.logs();
+        expectedSlot = newestBackup;
+        for (Path log : logs) {
+            expectedSlot = Math.max(expectedSlot, BackupDirectory.slotOf(log) - 1);
+        }
+        unproven = progressProblem(directory, progress, header);
+        if (progress != null && unproven.isEmpty()) {
+            BackupProgress stored = BackupProgress.stored(progress.requireHeader());
+            hasProgress = true;
+            expectedSlot = Math.max(expectedSlot, stored.slot());
+            completeMillis = Math.max(completeMillis, stored.completeMillis());
+        }
+    }
+
+    /** {@return why the progress record cannot vouch for the end of the log; empty if it can, or need not} */
+    static String progressProblem(BackupDirectory directory, @Nullable FileCheck progress, BackupHeader backup)
+            throws IOException {
+        if (progress == null) { // Earlier versions wrote none, but they did not encrypt either.
+            return backup.keyId().isEmpty() || directory.logs().isEmpty()
+                    ? ""
+                    : directory.progress() + " is missing, so the end of the encrypted log cannot be authenticated";
+        } else if (!progress.isIntact()) {
+            return progress.problem();
+        } else if (!backup.keyId().isEmpty() && progress.requireHeader().keyId().isEmpty()) {
+            return progress.file() + " is not encrypted, although the backup is";
+        }
+        return mismatch(progress.file(), progress.requireHeader(), backup);
+    }
+
+    /** {@return why a file must not be combined with a backup; empty if it may} */
+    static String mismatch(Path file, BackupHeader header, BackupHeader backup) {
+        if (header.cluster() != backup.cluster()) {
+            return file + " is of another cluster than the backup of slot " + backup.slot();
+        } else if (header.slot() > backup.slot() && isDowngrade(header, backup)) {
+            return file + " is not encrypted, although the backup before it is";
+        }
+        return "";
+    }
+
+    private static boolean isDowngrade(BackupHeader header, BackupHeader backup) {
+        return header.keyId().isEmpty() && !backup.keyId().isEmpty();
+    }
+
+    static String staleWarning(Path file) {
+        return file + " is stale: no quorum confirmed it, so it may lack commands that had been acknowledged";
     }
 
     @Override
@@ -96,55 +179,109 @@ final class BackupPast implements Past {
     }
 
     @Override
+    public long completeMillis() {
+        return completeMillis;
+    }
+
+    @Override
     public InputStream snapshot() throws IOException {
         BackupInput in = BackupInput.open(snapshot);
+        try {
+            if (in.header().slot() != header.slot() || isDowngrade(in.header(), header)) {
+                throw new IOException(snapshot + " was replaced during the restore");
+            }
+            in.requireUnlocked(keys);
+        } catch (Throwable failure) {
+            in.close();
+            throw failure;
+        }
         return Past.closing(in.content(), in);
     }
 
     @Override
-    public String trouble() {
-        return trouble;
+    public List<String> warnings() {
+        List<String> all = new ArrayList<>(warnings);
+        if (missing.isEmpty()) { // Otherwise they are part of that message.
+            all.addAll(logProblems);
+        }
+        return all;
+    }
+
+    @Override
+    public String missing() {
+        return missing;
     }
 
     @Override
     public void log(Visitor visitor) throws IOException {
-        trouble = "";
-        long next = header.slot() + 1;
+        LogScan scan = new LogScan(visitor);
+        missing = "";
+        logProblems = scan.problems;
         for (Path file : logs) {
-            try (BackupInput in = BackupInput.openLog(file)) {
-                if (in == null) {
-                    continue;
-                } else if (!in.header().founding().equals(header.founding())) {
-                    throw new IOException(file + " is of another cluster than " + snapshot);
-                }
-                for (Bytes part = in.nextOfLog(); part != null; part = in.nextOfLog()) {
-                    for (Record.Chosen slot : decode(file, part)) {
-                        if (slot.slot() > next) {
-                            trouble = "slot " + next + " is missing before " + file
-                                    + (trouble.isEmpty() ? "" : "; " + trouble);
-                            return; // a later backup begins behind it
-                        } else if (slot.slot() == next) {
-                            next++;
-                            trouble = ""; // this file has what the one before has lost
-                            if (!visitor.chosen(slot)) {
-                                return;
-                            }
-                        }
-                    }
-                }
-                trouble = in.damage().isEmpty() ? trouble : in.damage();
+            if (!scan.read(file)) {
+                return;
             }
         }
-        if (laterSlot >= next && trouble.isEmpty()) {
-            trouble = "slots " + next + " to " + laterSlot + " are missing, which a later backup has";
+        List<String> causes = new ArrayList<>(scan.problems);
+        if (!unproven.isEmpty()) {
+            causes.add(unproven);
+        }
+        String because = causes.isEmpty() ? "" : ": " + String.join("; ", causes);
+        if (scan.next <= expectedSlot) {
+            missing = "the log lacks " + new Slots(scan.next, expectedSlot) + " or some of them" + because;
+        } else if (!unproven.isEmpty() || scan.damagedFrom >= scan.next || (scan.isLastDamaged && !hasProgress)) {
+            missing = "slots after " + (scan.next - 1) + " may be missing" + because;
         }
     }
 
-    static List<Record.Chosen> decode(Path file, Bytes part) throws IOException {
-        try {
-            return LogPart.decode(part);
-        } catch (WireException e) {
-            throw new IOException(file + ": " + e.getMessage(), e);
+    /** One pass over the log files. */
+    private final class LogScan {
+        private final Visitor visitor;
+        private final List<String> problems = new ArrayList<>();
+        private long next = header.slot() + 1;
+        private long damagedFrom; // the highest slot at which damage begins
+        private boolean isLastDamaged;
+
+        LogScan(Visitor visitor) {
+            this.visitor = visitor;
+        }
+
+        /** Shows the file's slots that continue the log. {@return whether the visitor wants more} */
+        boolean read(Path file) throws IOException {
+            isLastDamaged = false;
+            long unread = BackupDirectory.slotOf(file);
+            boolean isVisiting = false; // A failure of the visitor is no damage.
+            try (BackupInput in = BackupInput.open(file)) {
+                String mismatch = mismatch(file, in.header(), header);
+                if (!mismatch.isEmpty()) {
+                    throw new IOException(mismatch);
+                } else if (in.header().slot() > next || isDowngrade(in.header(), header)) {
+                    return true; // The file comes after a gap, or is from before encryption was turned on.
+                }
+                in.requireUnlocked(keys);
+                for (List<Record.Chosen> part = in.nextOfLog(); part != null; part = in.nextOfLog()) {
+                    isVisiting = true;
+                    for (Record.Chosen slot : part) {
+                        if (slot.slot() == next) {
+                            next++;
+                            if (!visitor.chosen(slot)) {
+                                return false;
+                            }
+                        }
+                    }
+                    isVisiting = false;
+                    unread = in.lastSlot() + 1;
+                }
+            } catch (IOException e) {
+                if (isVisiting) {
+                    throw e;
+                } else if (!(e instanceof EOFException)) { // A cut shows as a gap, or against the progress record.
+                    problems.add(FileCheck.describe(file, e));
+                    damagedFrom = Math.max(damagedFrom, unread);
+                    isLastDamaged = true;
+                }
+            }
+            return true;
         }
     }
 

@@ -3,12 +3,9 @@ package dev.multipaxos.operator;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.core.Record;
+import dev.multipaxos.retry.Backoff;
 import dev.multipaxos.wire.BackupHeader;
-import dev.multipaxos.wire.ClientMessage.Operate;
 import dev.multipaxos.wire.ClientMessage.Operated;
-import dev.multipaxos.wire.ClientMessage.Status;
-import dev.multipaxos.wire.ClientMessage.Task;
-import dev.multipaxos.wire.FoundingRecordCodec;
 import dev.multipaxos.wire.LogPart;
 import java.io.IOException;
 import java.nio.channels.Channels;
@@ -18,208 +15,263 @@ import java.nio.channels.OverlappingFileLockException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.time.Duration;
 import java.util.List;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps a directory up to date: a backup, and the log behind it as it grows. Whichever member answers gives the next
- * part, since what is chosen is the same everywhere.
+ * Keeps a directory up to date with periodic backups and the log between them. Any member can provide the next part of
+ * the log, because chosen values are the same everywhere. Owned by one thread.
  */
 final class LogCopy {
-    private static final int PART_BYTES = 1 << 20;
     private static final long FILE_BYTES = 64 << 20;
     private static final long IDLE_MILLIS = 200;
-    private static final long AGAIN_MILLIS = 1_000;
-    private static final long AGAIN_MILLIS_MAX = 32_000;
-    /** After so many answers without anything new it is looked for a member that may know more. */
-    private static final int IDLE_MAX = 50;
+    private static final long RETRY_MILLIS_MAX = 2_000;
 
-    private final Operator operator;
     private final BackupDirectory directory;
-    private final List<String> members;
-    private final Backups backups;
-    private final Consumer<String> news;
-    private @Nullable String member; // null: one is to be found
-    private @Nullable FileChannel file; // null: one is to be begun
+    private final BackupOptions options;
+    private final BackupScheduler backups;
+    private final FollowListener listener;
+    private final LagMonitor lag;
+    private final LogSource source;
+    private BackupHeader newest;
+    private BackupCipher.@Nullable Key key; // that of the current log file
+    private @Nullable BackupProgress stored;
+    private @Nullable FileChannel file; // null until the next part arrives
     private @Nullable BackupOutput log;
-    private long next; // the slot with which the log goes on
-    private long againMillis = AGAIN_MILLIS;
-    private int idle; // answers without anything new
+    private long next; // the slot that the log continues with
+    private int failures; // in a row
 
-    LogCopy(Operator operator, Path place, List<String> members, long backupEveryMillis, Consumer<String> news)
+    /**
+     * Runs until the thread is interrupted.
+     *
+     * @param waitsAtStart whether a directory that has a backup is continued even if no member responds at first
+     */
+    static void run(
+            ClusterProbe probe,
+            Path place,
+            Duration every,
+            BackupOptions options,
+            FollowListener listener,
+            boolean waitsAtStart)
             throws IOException {
-        this.operator = operator;
-        this.directory = new BackupDirectory(Files.createDirectories(place));
-        this.members = members;
-        this.backups = new Backups(operator, directory, backupEveryMillis, news);
-        this.news = news;
-    }
-
-    /** Goes on until the thread is interrupted. */
-    void run() throws IOException {
-        try (FileChannel lock = FileChannel.open(
-                        directory.place().resolve("LOCK"), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
+        BackupDirectory directory = new BackupDirectory(PrivateFiles.createDirectory(place));
+        try (FileChannel lock =
+                        FileChannel.open(place.resolve("LOCK"), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
                 FileLock mine = lock(lock);
-                Backups closed = backups) {
+                BackupScheduler backups = new BackupScheduler(probe, directory, options, every.toMillis(), listener)) {
             if (mine == null) {
-                throw new IOException(directory.place() + " is kept up to date by somebody else");
+                throw new IOException(place + " is kept up to date by somebody else");
             }
-            List<Path> there = directory.backups();
-            BackupHeader newest =
-                    there.isEmpty() ? closed.take(found(null), null) : BackupPast.header(there.get(there.size() - 1));
-            long last = directory.lastSlot();
-            next = (last == 0 ? newest.slot() : last) + 1;
-            while (!Thread.currentThread().isInterrupted()) {
-                newest = step(newest);
+            LogCopy copy = new LogCopy(probe, directory, options, backups, listener);
+            if (!waitsAtStart) {
+                copy.source.address();
             }
+            copy.follow();
         } catch (IOException e) {
-            if (!Thread.currentThread().isInterrupted()) { // else it is the end that was wanted
+            if (!Thread.currentThread().isInterrupted()) { // an interrupt is the regular end
                 throw e;
             }
-        } finally {
-            endFile();
         }
     }
 
     private static @Nullable FileLock lock(FileChannel file) throws IOException {
         try {
             return file.tryLock();
-        } catch (OverlappingFileLockException e) { // this process has it
+        } catch (OverlappingFileLockException e) { // this process holds it
             return null;
         }
     }
 
-    /**
-     * Copies what has come, or takes another backup. A file of the log begins right behind each, so that the files from
-     * there on are all that it needs.
-     *
-     * @return the newest backup
-     */
-    private BackupHeader step(BackupHeader newest) throws IOException {
+    private LogCopy(
+            ClusterProbe probe,
+            BackupDirectory directory,
+            BackupOptions options,
+            BackupScheduler backups,
+            FollowListener listener)
+            throws IOException {
+        this.directory = directory;
+        this.options = options;
+        this.backups = backups;
+        this.listener = listener;
+        this.key = BackupCipher.Key.current(options.keys());
+        this.newest = resume(probe, directory, key == null ? "" : key.id(), backups, listener);
+        long last = directory.lastSlot();
+        this.next = (last == 0 ? newest.slot() : last) + 1;
+        this.lag = new LagMonitor(
+                System::nanoTime,
+                System::currentTimeMillis,
+                probe.requests().timeout(),
+                listener,
+                reached(directory, newest, next - 1, options.keys()),
+                next - 1);
+        this.source = new LogSource(probe, lag, listener);
+    }
+
+    /** {@return the newest intact backup of the directory; a backup is taken if there is none} */
+    private static BackupHeader resume(
+            ClusterProbe probe,
+            BackupDirectory directory,
+            String keyId,
+            BackupScheduler backups,
+            FollowListener listener)
+            throws IOException {
+        BackupHeader any = directory.newestHeader();
+        if (any != null) {
+            if (keyId.isEmpty() && !any.keyId().isEmpty()) {
+                throw new IOException("the backups in " + directory.place() + " are encrypted with key '" + any.keyId()
+                        + "': supply the keys (--keys), or use another directory");
+            }
+            probe.expect(any.cluster(), any.members(), "the backups in " + directory.place());
+        }
+        List<Path> files = directory.backups();
+        for (int i = files.size() - 1; i >= 0; i--) {
+            FileCheck check = FileCheck.ofBackup(files.get(i), null);
+            if (check.isIntact()) {
+                BackupHeader header = check.requireHeader();
+                if (!header.keyId().equals(keyId)) {
+                    backups.request();
+                }
+                return header;
+            }
+            listener.event("WARNING: " + check.problem() + ". A new backup is taken");
+            backups.request();
+        }
+        return backups.take();
+    }
+
+    /** {@return what the directory holds at the start, given the last slot of its log} */
+    private static BackupProgress reached(
+            BackupDirectory directory, BackupHeader newest, long last, @Nullable BackupKeys keys) throws IOException {
+        FileCheck check = directory.checkProgress(keys);
+        if (check != null && check.isIntact() && check.requireHeader().cluster() == newest.cluster()) {
+            BackupProgress stored = BackupProgress.stored(check.requireHeader());
+            // Slots that were lost to damage stay in the record, so that a restore notices until they are copied again.
+            return new BackupProgress(Math.max(last, stored.slot()), stored.completeMillis());
+        }
+        return new BackupProgress(
+                last, last >= newest.slot() ? BackupProgress.of(newest).completeMillis() : 0);
+    }
+
+    private void follow() throws IOException {
         try {
-            BackupHeader later = backups.sweep(found(newest), newest);
-            if (!later.equals(newest)) {
-                if (next > later.slot() && !Files.exists(directory.log(later.slot() + 1))) {
-                    endFile();
-                    next = later.slot() + 1;
+            while (!Thread.currentThread().isInterrupted()) {
+                try {
+                    storeProgress();
+                    lag.report();
+                    step();
+                    failures = 0;
+                } catch (PaxosException.Unavailable | SnapshotCopy.BrokenOff e) {
+                    lag.failed(String.valueOf(e.getMessage()));
+                    source.abandon();
+                    lag.report();
+                    Waits.pause(Backoff.delay(IDLE_MILLIS, RETRY_MILLIS_MAX, failures++));
                 }
-                return later;
             }
-            String from = found(newest);
-            Operated answer = ask(from, newest);
-            switch (answer.status()) {
-                case OK -> take(answer.body(), newest);
-                case OVERLOADED -> Operator.pause(IDLE_MILLIS);
-                case OUTSIDE_WINDOW -> {
-                    if (findWhoHasNext(from, newest)) {
-                        return newest;
-                    }
-                    long last = directory.lastSlot();
-                    if (last >= next) { // it went back to begin a file behind a backup
-                        endFile();
-                        next = last + 1;
-                        return newest;
-                    }
-                    later = next <= newest.slot() ? newest : backups.take(from, newest);
-                    news.accept(answer.body().toUtf8() + ": slots " + next + " to " + (later.slot() - 1)
-                            + " cannot be restored, only what is behind slot " + later.slot());
-                    endFile();
-                    next = later.slot() + 1;
-                    return later;
-                }
-                default -> throw Operator.refusal(from, answer);
-            }
-            againMillis = AGAIN_MILLIS;
-        } catch (PaxosException.Unavailable | SnapshotCopy.BrokenOff e) {
-            news.accept(e.getMessage() + ". Other members are asked in " + againMillis / 1_000 + " s");
-            member = null;
-            Operator.pause(againMillis);
-            againMillis = Math.min(2 * againMillis, AGAIN_MILLIS_MAX);
+        } finally {
+            endFile();
         }
-        return newest;
     }
 
-    private Operated ask(String from, BackupHeader known) throws IOException {
-        return Operator.await(
-                operator.ask(from, cluster(known), new Operate(1, Task.LOG, 0, next, 0, 0, 0, PART_BYTES)));
+    private void storeProgress() throws IOException {
+        BackupProgress progress = lag.progress();
+        if (!progress.equals(stored)) {
+            progress.write(directory, newest, key);
+            stored = progress;
+        }
     }
 
-    /** A member that is new, or was away, has less of the log than others. */
-    private boolean findWhoHasNext(String from, BackupHeader known) throws IOException {
-        for (String other : operator.holders(from)) {
-            try {
-                Operated answer = ask(other, known);
-                if (answer.status() == Status.OK && answer.body().length() > 0) {
-                    member = other;
-                    return true;
-                }
-            } catch (PaxosException.Unavailable e) {
-                news.accept(String.valueOf(e.getMessage()));
+    /** Copies the next part. A log file begins right after each backup, so that older files can be deleted. */
+    private void step() throws IOException {
+        source.address(); // A member of another cluster must end the copy before anything is taken from it.
+        BackupHeader later = backups.poll(newest);
+        if (!later.equals(newest)) {
+            newest = later;
+            if (next > later.slot() && !Files.exists(directory.log(later.slot() + 1))) {
+                continueAt(later.slot() + 1);
             }
         }
-        return false;
-    }
-
-    private static long cluster(BackupHeader header) {
-        return FoundingRecordCodec.clusterId(FoundingRecordCodec.encode(header.founding()));
-    }
-
-    /** {@return a member of the cluster whose backups are here} */
-    private String found(@Nullable BackupHeader known) throws IOException {
-        String now = member;
-        if (now == null) {
-            now = operator.follower(members);
-            if (known != null
-                    && FoundingRecordCodec.clusterId(
-                                    Operator.await(operator.describe(now)).foundingRecord())
-                            != cluster(known)) {
-                throw new IOException(now + " is of another cluster than the backups in " + directory.place()
-                        + ": keep its backups in another directory");
+        source.check();
+        Operated response = source.read(next);
+        switch (response.status()) {
+            case OK -> {
+                lag.chosen(response.slot());
+                append(response.body());
             }
-            member = now;
+            case OVERLOADED -> Waits.pause(IDLE_MILLIS);
+            case OUTSIDE_WINDOW -> bridgeGap(MemberRequests.reason(response));
+            default -> throw MemberRequests.refusal(source.address(), response);
         }
-        return now;
     }
 
-    private void take(Bytes part, BackupHeader base) throws IOException {
+    /** The member has trimmed the next slot. Another member may have it; otherwise the log resumes after a backup. */
+    private void bridgeGap(String why) throws IOException {
+        if (source.findHolder(next)) {
+            return;
+        }
+        long last = directory.lastSlot();
+        if (last >= next) { // The copy had gone back to begin a file after a backup.
+            continueAt(last + 1);
+            return;
+        }
+        if (next > newest.slot()) {
+            newest = backups.take();
+        }
+        if (next <= newest.slot()) { // A backup that was running already may be too old; then the next step retries.
+            listener.event("WARNING: " + why + ": slots " + next + " to " + newest.slot()
+                    + " are missing from the log, which continues after the backup of slot " + newest.slot());
+            continueAt(newest.slot() + 1);
+            lag.copied(newest.slot());
+        }
+    }
+
+    private void append(Bytes part) throws IOException {
         if (part.length() == 0) {
-            if (++idle % IDLE_MAX == 0) {
-                member = null; // it may have lost touch with the others
-            }
-            Operator.pause(IDLE_MILLIS);
+            Waits.pause(IDLE_MILLIS);
             return;
         }
         List<Record.Chosen> slots = LogPart.decode(part);
         if (slots.get(0).slot() != next) {
-            throw new IOException("slot " + next + " was wanted, and " + member + " sends "
-                    + slots.get(0).slot());
+            throw new SnapshotCopy.BrokenOff(
+                    source.address() + " sent slot " + slots.get(0).slot() + " instead of slot " + next, null);
         }
         BackupOutput to = log;
         FileChannel channel = file;
         if (to == null || channel == null) {
-            channel = FileChannel.open(
-                    directory.log(next),
-                    StandardOpenOption.CREATE,
-                    StandardOpenOption.WRITE,
-                    StandardOpenOption.TRUNCATE_EXISTING);
+            key = BackupCipher.Key.current(options.keys());
+            channel = PrivateFiles.create(directory.log(next));
             file = channel;
+            PrivateFiles.syncParent(directory.log(next));
             to = new BackupOutput(
                     Channels.newOutputStream(channel),
                     new BackupHeader(
-                            true, base.founding(), base.node(), next, 0, System.currentTimeMillis(), base.members()));
+                            true,
+                            newest.founding(),
+                            newest.node(),
+                            next,
+                            0,
+                            System.currentTimeMillis(),
+                            newest.members()),
+                    key);
             log = to;
         }
-        to.write(part);
+        long last = next + slots.size() - 1;
+        to.writeLog(part, last);
         channel.force(false);
-        boolean passesBackup = next <= base.slot() && next + slots.size() > base.slot();
-        next += slots.size();
-        if (passesBackup) {
-            next = base.slot() + 1;
+        lag.copied(last);
+        if (next <= newest.slot() && last >= newest.slot()) {
+            continueAt(newest.slot() + 1);
+        } else if (channel.position() >= FILE_BYTES) {
+            continueAt(last + 1);
+        } else {
+            next = last + 1;
         }
-        if (passesBackup || channel.position() >= FILE_BYTES) {
-            endFile();
-        }
+    }
+
+    /** Ends the current file. The next file begins with the slot. */
+    private void continueAt(long slot) throws IOException {
+        endFile();
+        next = slot;
     }
 
     private void endFile() throws IOException {

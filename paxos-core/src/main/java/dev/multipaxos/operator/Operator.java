@@ -4,56 +4,43 @@ import dev.multipaxos.Limits;
 import dev.multipaxos.NodeStatus;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.bytes.Bytes;
-import dev.multipaxos.runtime.calls.StatusText;
 import dev.multipaxos.spi.Transport;
-import dev.multipaxos.wire.ClientCodec;
-import dev.multipaxos.wire.ClientMessage;
-import dev.multipaxos.wire.ClientMessage.Describe;
-import dev.multipaxos.wire.ClientMessage.Description;
 import dev.multipaxos.wire.ClientMessage.Operate;
 import dev.multipaxos.wire.ClientMessage.Operated;
+import dev.multipaxos.wire.ClientMessage.Status;
 import dev.multipaxos.wire.ClientMessage.Task;
-import dev.multipaxos.wire.Contact;
-import dev.multipaxos.wire.Hello;
-import dev.multipaxos.wire.HelloCodec;
-import dev.multipaxos.wire.WireException;
 import java.io.IOException;
-import java.io.InterruptedIOException;
 import java.io.OutputStream;
+import java.nio.file.FileAlreadyExistsException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.Executor;
-import java.util.concurrent.TimeUnit;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Consumer;
-import java.util.function.Function;
+import java.util.function.IntPredicate;
 
 /**
- * Looks after members that run, from another process: sees how each of them is, and has snapshots taken. Members with
- * an {@link dev.multipaxos.spi.Authorizer} ask it for {@link dev.multipaxos.spi.Authorizer.Action#OPERATE}. Each
- * question goes to one member, on a connection of its own; members of versions before this class refuse it.
+ * Operates running members from another process: reads their status, transfers leadership, and takes snapshots and
+ * backups. Members with an {@link dev.multipaxos.spi.Authorizer} ask it for {@link
+ * dev.multipaxos.spi.Authorizer.Action#OPERATE}. Members of versions before this class refuse its requests.
  *
- * <p><b>Threads.</b> Any. Futures are completed by a thread of the transport, which must not be kept; they end within
- * the time that the transport states for {@link Transport#ask}.
+ * <p>A method that takes one address uses only that member. A method that takes a list finds all members through it,
+ * picks a healthy one, and moves to another when that one fails. It fails at once if every connection is refused.
+ *
+ * <p><b>Threads.</b> Any. Futures are completed by a thread of the transport, which must not be blocked. Methods that
+ * block end with an {@link java.io.InterruptedIOException} when the thread is interrupted.
  */
 public final class Operator implements AutoCloseable {
+    private static final Duration TIMEOUT = Duration.ofSeconds(20);
+    private static final Duration SNAPSHOT_TIMEOUT = Duration.ofHours(1);
+    private static final Duration TIMEOUT_MAX = Duration.ofDays(365);
 
-    /** What a member cannot do yet is asked for again so much later. */
-    static final long LATER_MILLIS = 100;
+    private final MemberRequests requests;
 
-    private static final long ANY_CLUSTER = 0;
-    private static final Executor LATER = CompletableFuture.delayedExecutor(LATER_MILLIS, TimeUnit.MILLISECONDS);
-
-    private final Transport transport;
-    private final int group;
-
-    private Operator(Transport transport, int group) {
-        this.transport = transport;
-        this.group = group;
+    private Operator(Transport transport, int group, Duration timeout, Duration snapshotTimeout) {
+        this.requests = new MemberRequests(transport, group, MemberRequests.ANY_CLUSTER, timeout, snapshotTimeout);
     }
 
     /**
@@ -79,7 +66,52 @@ public final class Operator implements AutoCloseable {
      */
     public static Operator start(Transport transport, int group, Limits limits) throws IOException {
         transport.start("127.0.0.1:0", limits.frameBytes(), new Nobody());
-        return new Operator(transport, group);
+        return new Operator(transport, group, TIMEOUT, SNAPSHOT_TIMEOUT);
+    }
+
+    /**
+     * Sets how long to wait without progress. Work that makes progress, such as a large copy, has no time limit.
+     *
+     * @param response the wait for a response, and for the confirmation of a quorum; 20 seconds by default. The
+     *     transport's own limit for {@link Transport#ask} applies too
+     * @param snapshot the wait for a member that responds, but neither writes nor sends any bytes of a snapshot; one
+     *     hour by default
+     * @return an operator with these timeouts; it shares the transport with this one, so closing either closes both
+     * @throws IllegalArgumentException if a timeout is not positive, or longer than a year
+     */
+    public Operator withTimeouts(Duration response, Duration snapshot) {
+        for (Duration timeout : List.of(response, snapshot)) {
+            if (timeout.isNegative() || timeout.isZero() || timeout.compareTo(TIMEOUT_MAX) > 0) {
+                throw new IllegalArgumentException("a timeout must be positive and at most a year, not " + timeout);
+            }
+        }
+        return new Operator(requests.transport(), requests.group(), response, snapshot);
+    }
+
+    /**
+     * Finds all members and requests their status, in parallel.
+     *
+     * @param members addresses of some members, {@code host:port}
+     * @param awaited selects by id the members that get the whole timeout to respond. The others get half a second
+     *     after the first healthy member has responded
+     * @return the members
+     * @throws IOException if the thread is interrupted
+     * @throws PaxosException.Unavailable if no node responds, with the reason for each address
+     * @throws PaxosException.InvalidConfiguration if an address is malformed, or two belong to different clusters
+     */
+    public ClusterSurvey survey(List<String> members, IntPredicate awaited) throws IOException {
+        return new ClusterProbe(requests, members).survey(awaited, true);
+    }
+
+    /**
+     * Finds all members without their status, which needs no permission. Fails as {@link #survey} does.
+     *
+     * @param members addresses of some members, {@code host:port}
+     * @return the members
+     * @throws IOException if the thread is interrupted
+     */
+    public ClusterSurvey listMembers(List<String> members) throws IOException {
+        return new ClusterProbe(requests, members).survey(id -> false, false);
     }
 
     /**
@@ -90,10 +122,7 @@ public final class Operator implements AutoCloseable {
      *     reason
      */
     public CompletableFuture<NodeStatus> status(String member) {
-        return ask(
-                member,
-                new Operate(Task.STATUS, 0, 0),
-                answer -> StatusText.read(answer.body().toUtf8()));
+        return requests.status(member);
     }
 
     /**
@@ -105,7 +134,45 @@ public final class Operator implements AutoCloseable {
      *     the reason
      */
     public CompletableFuture<Integer> transferLeadership(String member, int node) {
-        return ask(member, new Operate(Task.HAND_OVER, node, 0), answer -> (int) answer.slot());
+        return requests.require(member, new Operate(Task.HAND_OVER, node, 0))
+                .thenApply(response -> (int) response.slot());
+    }
+
+    /**
+     * Has a member lead, through the first healthy member that responds to the request.
+     *
+     * @param members addresses of some members, {@code host:port}
+     * @param node the member that shall lead; 0 lets the cluster choose one other than the leader
+     * @return the id of the new leader
+     * @throws IOException if the thread is interrupted
+     * @throws PaxosException.NotExecuted if the cluster reports that leadership was not transferred
+     * @throws PaxosException.Unavailable if that member, or every member, does not respond
+     */
+    public int transferLeadership(List<String> members, int node) throws IOException {
+        ClusterProbe probe = new ClusterProbe(requests, members);
+        ClusterSurvey survey = probe.survey(id -> id == node, true);
+        for (ClusterSurvey.Entry target : survey.members()) {
+            if (target.id() == node && target.status() == null) {
+                throw new PaxosException.Unavailable(
+                        "member " + node + " at " + target.reachedAt() + " does not answer: " + target.failure());
+            }
+        }
+        StringBuilder failures = new StringBuilder(ClusterProbe.failures(survey));
+        for (ClusterSurvey.Entry member : survey.responding()) {
+            try {
+                Operated response =
+                        Waits.await(probe.requests().send(member.reachedAt(), new Operate(Task.HAND_OVER, node, 0)));
+                if (response.status() == Status.OK) {
+                    return (int) response.slot();
+                } else if (response.status() != Status.OVERLOADED) {
+                    throw new PaxosException.NotExecuted(MemberRequests.reason(response));
+                }
+                throw MemberRequests.refusal(member.reachedAt(), response);
+            } catch (PaxosException.Unavailable e) {
+                failures.append("\n  ").append(e.getMessage());
+            }
+        }
+        throw new PaxosException.Unavailable("no member confirmed the transfer of leadership:" + failures);
     }
 
     /**
@@ -117,28 +184,91 @@ public final class Operator implements AutoCloseable {
      */
     public CompletableFuture<Long> snapshot(String member) {
         return status(member)
-                .thenCompose(status -> snapshot(member, status.log().executedSlot()))
+                .thenCompose(status -> requests.snapshot(member, status.log().executedSlot()))
                 .thenApply(Operated::slot);
     }
 
     /**
-     * Copies the whole state away, from a snapshot that a member takes for it: what was executed when this was called
-     * is in it. Commands go on meanwhile. {@link Restoration} makes a new cluster of it. Waits for as long as it takes.
+     * Copies the whole state from one member, after a quorum has confirmed that the member has every command that was
+     * acknowledged before this call. Commands go on meanwhile. {@link Restoration} makes a new cluster of it.
      *
      * @param member the address of a member, {@code host:port}; {@link #follower} finds one that does not lead
      * @param out where to; stays open
      * @return the last slot that is in it
      * @throws IOException if it cannot be written, or the copy broke off; then what was written is of no use
-     * @throws PaxosException.Unavailable if the member does not answer, or refuses, with the reason
+     * @throws PaxosException.Unavailable if the member does not answer or refuses, or no quorum confirms it
      */
     public long backUp(String member, OutputStream out) throws IOException {
-        return new SnapshotCopy(this, member).write(out).slot();
+        long begunMillis = System.currentTimeMillis();
+        long deadline = System.nanoTime() + requests.timeout().toNanos();
+        while (true) {
+            Waits.await(requests.status(member)); // fails at once if the member is gone or refuses
+            long slot;
+            try {
+                slot = Waits.await(requests.readIndex(member));
+            } catch (PaxosException.Unavailable e) {
+                if (System.nanoTime() - deadline >= 0) {
+                    throw new PaxosException.Unavailable(
+                            "no quorum confirmed that the member has all acknowledged commands: " + e.getMessage());
+                }
+                Waits.pause(MemberRequests.RETRY_MILLIS);
+                continue;
+            }
+            return new SnapshotCopy(requests, new SnapshotCopy.Source(member, slot, begunMillis, false))
+                    .write(out, null)
+                    .slot();
+        }
     }
 
     /**
-     * Keeps a directory from which {@link Restoration} can restore any slot and time: a backup now and then, and
-     * between them the log as it grows, some hundred milliseconds behind. Goes on where it was if the directory was
-     * kept before. Whatever is older than a backup that is still wanted can be deleted.
+     * Writes a backup that holds every command acknowledged before this call, unless the options allow a stale one. The
+     * file appears when it is complete and durable, and only its owner can read it.
+     *
+     * @param members addresses of some members, {@code host:port}
+     * @param file a file that does not exist yet
+     * @param options encryption, and whether a stale backup is acceptable
+     * @return what was written
+     * @throws IOException if the file exists or cannot be written, or a key is not available
+     * @throws PaxosException.Unavailable if no quorum confirms any member, or the copy fails from every member
+     */
+    public BackupResult backUp(List<String> members, Path file, BackupOptions options) throws IOException {
+        requireAbsent(file);
+        String unique = Long.toHexString(ThreadLocalRandom.current().nextLong()); // two backups may share a target
+        Path unfinished = file.resolveSibling(file.getFileName() + "." + unique + ".new");
+        try {
+            BackupTask.Taken taken = new BackupTask(new ClusterProbe(requests, members), options).toFile(unfinished);
+            requireAbsent(file);
+            PrivateFiles.rename(unfinished, file);
+            return taken.result();
+        } finally {
+            Files.deleteIfExists(unfinished);
+        }
+    }
+
+    private static void requireAbsent(Path file) throws IOException {
+        if (Files.exists(file)) {
+            throw new FileAlreadyExistsException(file + " is there already: name another file, or remove it");
+        }
+    }
+
+    /**
+     * As {@link #backUp(List, Path, BackupOptions)}, to a stream. After the first byte there is no failover.
+     *
+     * @param members addresses of some members, {@code host:port}
+     * @param out where to; stays open
+     * @param options encryption, and whether a stale backup is acceptable
+     * @return what was written
+     * @throws IOException if it cannot be written, or the copy broke off; then what was written is of no use
+     */
+    public BackupResult backUp(List<String> members, OutputStream out, BackupOptions options) throws IOException {
+        return new BackupTask(new ClusterProbe(requests, members), options)
+                .toStream(out)
+                .result();
+    }
+
+    /**
+     * As {@link #follow(Path, List, Duration, BackupOptions, FollowListener)} with the default options, but continues
+     * an existing directory even if no member responds at the start.
      *
      * @param directory the directory, made if need be
      * @param members addresses of some members, {@code host:port}
@@ -149,151 +279,45 @@ public final class Operator implements AutoCloseable {
      */
     public void follow(Path directory, List<String> members, Duration backupEvery, Consumer<String> news)
             throws IOException {
-        new LogCopy(this, directory, members, backupEvery.toMillis(), news).run();
+        ClusterProbe probe = new ClusterProbe(requests, members);
+        LogCopy.run(probe, directory, backupEvery, BackupOptions.defaults(), news::accept, true);
     }
 
     /**
-     * Finds a member that does not lead, and answers; the leader, if there is no other.
+     * Keeps a directory from which {@link Restoration} can restore any slot and time: periodic backups, and the log
+     * between them as it grows. An existing directory is continued. Files older than a backup that is still wanted can
+     * be deleted. Once running, this outlasts every outage of the cluster, and reports it as a stall.
+     *
+     * @param directory the directory; if it does not exist, it is created for its owner only
+     * @param members addresses of some members, {@code host:port}
+     * @param backupEvery how often the whole state is copied anew
+     * @param options encryption, and whether stale backups are acceptable
+     * @param listener receives events and the lag
+     * @throws IOException if the directory cannot be written, belongs to another cluster, or is in use; else this
+     *     returns when the thread is interrupted
+     * @throws PaxosException.Unavailable if no member responds at the start, or the first backup fails
+     */
+    public void follow(
+            Path directory, List<String> members, Duration backupEvery, BackupOptions options, FollowListener listener)
+            throws IOException {
+        LogCopy.run(new ClusterProbe(requests, members), directory, backupEvery, options, listener, false);
+    }
+
+    /**
+     * Finds the healthiest member that has a state machine, and prefers a follower to the leader.
      *
      * @param members addresses of some members, {@code host:port}
-     * @return the address of one that has a state machine
+     * @return its address
      * @throws PaxosException.Unavailable if none answers, with all reasons
      */
     public String follower(List<String> members) throws IOException {
-        List<String> troubles = new ArrayList<>();
-        for (String known : members) {
-            try {
-                String lost = null;
-                for (String candidate : holders(known)) {
-                    try {
-                        if (await(status(candidate)).leader() != 0) {
-                            return candidate;
-                        }
-                        lost = lost == null ? candidate : lost; // it may not know what the others have chosen since
-                    } catch (PaxosException.Unavailable e) {
-                        troubles.add(e.getMessage());
-                    }
-                }
-                // Perhaps the members know each other by addresses that lead nowhere from here.
-                return lost == null ? known : lost;
-            } catch (PaxosException.Unavailable e) {
-                troubles.add(e.getMessage());
-            }
-        }
-        throw new PaxosException.Unavailable("no member answers: " + String.join("; ", troubles));
+        return new ClusterProbe(requests, members).sources(id -> true).get(0).reachedAt();
     }
 
-    /** {@return where the members are that have a state machine, as one of them knows it; the leader is the last} */
-    List<String> holders(String member) throws IOException {
-        Description cluster = await(describe(member));
-        return cluster.contacts().stream()
-                .filter(contact -> cluster.members().contains(contact.node()))
-                .filter(contact -> contact.kind() != Contact.Kind.WITNESS)
-                .sorted(Comparator.comparing(contact -> contact.node() == cluster.leader()))
-                .map(Contact::address)
-                .toList();
-    }
-
-    /** Waits for what a member says. */
-    static <T> T await(CompletableFuture<T> answer) throws IOException {
-        try {
-            return answer.get();
-        } catch (InterruptedException e) {
-            throw interrupted();
-        } catch (ExecutionException e) {
-            if (e.getCause() instanceof PaxosException cause) {
-                throw cause;
-            }
-            throw new IOException(e.getCause());
-        }
-    }
-
-    static void pause(long millis) throws IOException {
-        try {
-            Thread.sleep(millis);
-        } catch (InterruptedException e) {
-            throw interrupted();
-        }
-    }
-
-    static IOException interrupted() {
-        Thread.currentThread().interrupt();
-        return new InterruptedIOException("interrupted");
-    }
-
-    /** Finds a snapshot that reaches a slot, and has one taken if there is none. */
-    CompletableFuture<Operated> snapshot(String member, long slot) {
-        return ask(member, new Operate(Task.SNAPSHOT, 0, slot)).thenCompose(answer -> {
-            if (answer.status() == ClientMessage.Status.OK) {
-                return CompletableFuture.completedFuture(answer);
-            } else if (answer.status() == ClientMessage.Status.UNKNOWN
-                    || answer.status() == ClientMessage.Status.OVERLOADED) {
-                CompletableFuture<Void> pause = CompletableFuture.runAsync(() -> {}, LATER);
-                return pause.thenCompose(waited -> snapshot(member, slot));
-            }
-            return CompletableFuture.failedFuture(refusal(member, answer));
-        });
-    }
-
-    /** Asks one question of a member; what it cannot do yet, or not at all, is an answer too. */
-    CompletableFuture<Operated> ask(String member, Operate question) {
-        return ask(member, ANY_CLUSTER, question);
-    }
-
-    /** As above; a member of another cluster refuses. */
-    CompletableFuture<Operated> ask(String member, long cluster, Operate question) {
-        return ask(member, cluster, question, Operated.class);
-    }
-
-    /** {@return who a member is, and what it knows of the others} */
-    CompletableFuture<Description> describe(String member) {
-        return ask(member, ANY_CLUSTER, new Describe(1), Description.class);
-    }
-
-    private <T extends ClientMessage> CompletableFuture<T> ask(
-            String member, long cluster, ClientMessage question, Class<T> type) {
-        Bytes hello = HelloCodec.encode(new Hello.Client(Hello.PROTOCOL_VERSION, cluster, group));
-        CompletableFuture<T> future = new CompletableFuture<>();
-        transport.ask(member.strip(), hello, ClientCodec.head(question), new Transport.Answer() {
-            @Override
-            public void answered(Bytes frame) {
-                try {
-                    ClientMessage answer = ClientCodec.decode(frame);
-                    if (type.isInstance(answer)) {
-                        future.complete(type.cast(answer));
-                    } else {
-                        failed(member + " answers something else");
-                    }
-                } catch (WireException e) {
-                    failed(member + " answers what cannot be read: " + e.getMessage());
-                }
-            }
-
-            @Override
-            public void failed(String why) {
-                future.completeExceptionally(new PaxosException.Unavailable(why));
-            }
-        });
-        return future;
-    }
-
-    private <T> CompletableFuture<T> ask(String member, Operate question, Function<Operated, T> read) {
-        return ask(member, question).thenApply(answer -> {
-            if (answer.status() != ClientMessage.Status.OK) {
-                throw refusal(member, answer);
-            }
-            return read.apply(answer);
-        });
-    }
-
-    static PaxosException refusal(String member, Operated answer) {
-        return new PaxosException.Unavailable(member + ": " + answer.body().toUtf8());
-    }
-
-    /** Closes the transport; open questions fail. */
+    /** Closes the transport; open requests fail. */
     @Override
     public void close() {
-        transport.close();
+        requests.transport().close();
     }
 
     /** Lets nobody in. */

@@ -7,6 +7,7 @@ import java.io.Closeable;
 import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** What a cluster had chosen up to some slot: a snapshot, and the log behind it. */
@@ -40,12 +41,15 @@ interface Past extends Closeable {
     /** Shows the slots behind the snapshot, as far as they are there without a gap. May be called again. */
     void log(Visitor visitor) throws IOException;
 
-    /**
-     * {@return what is wrong with it, for people, after the log was shown to its end: more should be there, for
-     * instance; else empty}
-     */
-    default String trouble() {
-        return "";
+    /** {@return which slots should be there and are not, for people, after the log was shown to its end; else empty} */
+    String missing();
+
+    /** {@return other things that the operator should know, after the log was shown} */
+    List<String> warnings();
+
+    /** {@return a time before which all acknowledged commands are here, unless slots are {@link #missing}} */
+    default long completeMillis() {
+        return 0;
     }
 
     /** {@return the id of the cluster} */

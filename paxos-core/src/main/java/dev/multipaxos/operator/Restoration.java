@@ -6,6 +6,7 @@ import dev.multipaxos.PaxosException;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.core.Ballot;
 import dev.multipaxos.core.Record;
+import dev.multipaxos.core.Register;
 import dev.multipaxos.core.Value;
 import dev.multipaxos.runtime.journal.RecordAppender;
 import dev.multipaxos.runtime.peer.Address;
@@ -26,6 +27,9 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Founds a new cluster with the past of another one: from a backup, or from what one member has left when a majority is
@@ -43,61 +47,91 @@ public final class Restoration implements AutoCloseable {
     /** So much of the log is written between two forces. */
     private static final int SYNC_BYTES = 4 << 20;
 
+    private static final long UNLIMITED = Long.MAX_VALUE;
+
     private final Past past;
-    private final long upToSlot;
-    private final long upToMillis;
     private final long last;
     private final Instant lastTime;
+    private final String shortfall;
+    private final List<String> warnings;
     private boolean keepsSessions = true;
+    private boolean allowsIncomplete;
     private int alpha;
 
     private Restoration(Past past, long upToSlot, long upToMillis) throws IOException {
         this.past = past;
-        this.upToSlot = upToSlot;
-        this.upToMillis = upToMillis;
         this.alpha = past.founding().alpha();
-        End end = new End(past.snapshotSlot(), past.snapshotTimeMillis());
-        visit(end);
+        End end = new End(past, upToSlot, upToMillis);
+        if (!end.isReached) {
+            past.log(end);
+        }
         this.last = end.slot;
         this.lastTime = Instant.ofEpochMilli(end.timeMillis);
+        this.warnings = List.copyOf(past.warnings());
+        long completeMillis = Math.max(past.completeMillis(), end.timeMillis);
+        if (end.isReached) {
+            this.shortfall = "";
+        } else if (past.missing().isEmpty() && upToMillis != UNLIMITED && upToMillis > completeMillis) {
+            this.shortfall = "the backup is known to be complete only up to " + Instant.ofEpochMilli(completeMillis)
+                    + ", not up to " + Instant.ofEpochMilli(upToMillis);
+        } else {
+            this.shortfall = past.missing();
+        }
     }
 
-    /** Finds out where the past ends. */
+    /** Finds the last slot to restore. */
     private static final class End implements Past.Visitor {
+        private final long upToSlot;
+        private final long upToMillis;
         private long slot;
         private long timeMillis;
+        private boolean isReached; // whether the requested slot or time ended the search, not the end of the log
 
-        End(long slot, long timeMillis) {
-            this.slot = slot;
-            this.timeMillis = timeMillis;
+        End(Past past, long upToSlot, long upToMillis) {
+            this.upToSlot = upToSlot;
+            this.upToMillis = upToMillis;
+            this.slot = past.snapshotSlot();
+            this.timeMillis = past.snapshotTimeMillis();
+            this.isReached = slot == upToSlot;
         }
 
         @Override
         public boolean chosen(Record.Chosen next) {
-            slot = next.slot();
-            timeMillis =
-                    next.value() instanceof Value.Batch batch ? Math.max(timeMillis, batch.stampMillis()) : timeMillis;
-            return true;
+            long stamp = next.value() instanceof Value.Batch batch ? batch.stampMillis() : timeMillis;
+            if (stamp <= upToMillis) {
+                slot = next.slot();
+                timeMillis = Math.max(timeMillis, stamp);
+            }
+            isReached = stamp > upToMillis || slot == upToSlot;
+            return !isReached;
         }
     }
 
-    /** Shows the log up to where the restoration ends. */
+    /** Shows exactly the slots that were found at the start, although a directory in use grows and shrinks. */
     private void visit(Past.Visitor visitor) throws IOException {
-        past.log(next -> next.slot() <= upToSlot
-                && !(next.value() instanceof Value.Batch batch && batch.stampMillis() > upToMillis)
-                && visitor.chosen(next));
+        long[] shown = {past.snapshotSlot()};
+        if (shown[0] < last) {
+            past.log(next -> {
+                shown[0] = next.slot();
+                return visitor.chosen(next) && next.slot() < last;
+            });
+        }
+        if (shown[0] < last) {
+            throw new IOException("slot " + (shown[0] + 1) + " has disappeared from the backup during the restore");
+        }
     }
 
     /**
-     * Opens a backup.
+     * Opens a backup, and reads it completely to check it. In a directory, a damaged backup is skipped in favour of an
+     * older one and the log.
      *
      * @param backup the file that {@link Operator#backUp} wrote, or the directory that {@link Operator#follow} keeps:
      *     then all that is in it
      * @return what restores it
-     * @throws IOException if it cannot be read, or is none
+     * @throws IOException if it cannot be read, is damaged, or is no backup
      */
     public static Restoration ofBackup(Path backup) throws IOException {
-        return new Restoration(BackupPast.open(backup, Long.MAX_VALUE, Long.MAX_VALUE), Long.MAX_VALUE, Long.MAX_VALUE);
+        return open(backup, UNLIMITED, UNLIMITED, null);
     }
 
     /**
@@ -109,15 +143,11 @@ public final class Restoration implements AutoCloseable {
      * @throws IOException as above, or if it does not hold this slot
      */
     public static Restoration ofBackup(Path backup, long slot) throws IOException {
-        Restoration restoration = new Restoration(BackupPast.open(backup, slot, Long.MAX_VALUE), slot, Long.MAX_VALUE);
-        if (restoration.last < slot) {
-            throw new IOException(backup + " ends with slot " + restoration.last + ", before slot " + slot);
-        }
-        return restoration;
+        return open(backup, slot, UNLIMITED, null);
     }
 
     /**
-     * Opens a backup, to restore it as it was at a time.
+     * Opens a backup, to restore it as it was at a time. If the backup ends earlier, there is a {@link #shortfall}.
      *
      * @param backup as above
      * @param time the time, on the clocks of the members: commands that a leader took later are left out
@@ -125,8 +155,54 @@ public final class Restoration implements AutoCloseable {
      * @throws IOException as above
      */
     public static Restoration ofBackup(Path backup, Instant time) throws IOException {
-        long millis = time.toEpochMilli();
-        return new Restoration(BackupPast.open(backup, Long.MAX_VALUE, millis), Long.MAX_VALUE, millis);
+        return open(backup, UNLIMITED, time.toEpochMilli(), null);
+    }
+
+    /**
+     * As {@link #ofBackup(Path)}, for a backup that may be encrypted.
+     *
+     * @param backup as above
+     * @param keys the keys
+     * @return what restores it
+     * @throws IOException as above, or if a key is missing or wrong
+     */
+    public static Restoration ofEncryptedBackup(Path backup, BackupKeys keys) throws IOException {
+        return open(backup, UNLIMITED, UNLIMITED, keys);
+    }
+
+    /**
+     * As {@link #ofBackup(Path, long)}, for a backup that may be encrypted.
+     *
+     * @param backup as above
+     * @param keys the keys
+     * @param slot the last slot that is restored
+     * @return what restores it
+     * @throws IOException as above, or if a key is missing or wrong
+     */
+    public static Restoration ofEncryptedBackup(Path backup, BackupKeys keys, long slot) throws IOException {
+        return open(backup, slot, UNLIMITED, keys);
+    }
+
+    /**
+     * As {@link #ofBackup(Path, Instant)}, for a backup that may be encrypted.
+     *
+     * @param backup as above
+     * @param keys the keys
+     * @param time commands that a leader took later are left out
+     * @return what restores it
+     * @throws IOException as above, or if a key is missing or wrong
+     */
+    public static Restoration ofEncryptedBackup(Path backup, BackupKeys keys, Instant time) throws IOException {
+        return open(backup, UNLIMITED, time.toEpochMilli(), keys);
+    }
+
+    private static Restoration open(Path backup, long slot, long millis, @Nullable BackupKeys keys) throws IOException {
+        Restoration restoration = new Restoration(BackupPast.open(backup, slot, millis, keys), slot, millis);
+        if (slot != UNLIMITED && restoration.last < slot) {
+            throw new IOException(backup + " ends with slot " + restoration.last + ", before slot " + slot
+                    + (restoration.trouble().isEmpty() ? "" : ": " + restoration.trouble()));
+        }
+        return restoration;
     }
 
     /**
@@ -138,7 +214,7 @@ public final class Restoration implements AutoCloseable {
      * @throws IOException if it cannot be read, or lacks what is needed
      */
     public static Restoration ofSurvivor(DurableStorage survivor) throws IOException {
-        return new Restoration(new StoragePast(survivor), Long.MAX_VALUE, Long.MAX_VALUE);
+        return new Restoration(new StoragePast(survivor), UNLIMITED, UNLIMITED);
     }
 
     /** {@return the last slot that is restored} */
@@ -151,9 +227,52 @@ public final class Restoration implements AutoCloseable {
         return lastTime;
     }
 
-    /** {@return what is wrong with the past, for people: more of it should be there, for instance; else empty} */
+    /** {@return the {@link #shortfall} and the {@link #warnings} as one text; empty if there are none} */
     public String trouble() {
-        return past.trouble();
+        return Stream.concat(Stream.of(shortfall), warnings.stream())
+                .filter(text -> !text.isEmpty())
+                .collect(Collectors.joining("; "));
+    }
+
+    /**
+     * {@return why less than was requested can be restored, for people; empty if nothing is missing} {@link #restore}
+     * then fails, unless {@link #allowIncomplete} was called.
+     */
+    public String shortfall() {
+        return shortfall;
+    }
+
+    /** {@return what does not prevent the restore, for people: a stale backup, or a damaged file that was not needed} */
+    public List<String> warnings() {
+        return warnings;
+    }
+
+    /**
+     * Accepts a {@link #shortfall}: {@link #restore} then restores the slots up to {@link #slot}.
+     *
+     * @return this
+     */
+    public Restoration allowIncomplete() {
+        allowsIncomplete = true;
+        return this;
+    }
+
+    /**
+     * Finds the membership that the old cluster had at the last restored slot.
+     *
+     * @return the members' ids and zones, and the quorums; the addresses are empty
+     * @throws IOException if the backup cannot be read
+     */
+    public Membership oldMembership() throws IOException {
+        Register register = null;
+        if (past.snapshotSlot() > 0) {
+            try (InputStream in = snapshot()) {
+                register = SnapshotCodec.readHeader(in).register();
+            }
+        }
+        RestoredMembership membership = new RestoredMembership(past.founding(), register);
+        visit(membership);
+        return membership.membership();
     }
 
     /** {@return the id of the cluster whose past it is} */
@@ -187,14 +306,19 @@ public final class Restoration implements AutoCloseable {
      * Makes the storage of one founding member.
      *
      * @param node the member
-     * @param membership all founding members, the same for each of them
+     * @param membership all founding members, the same for each of them; {@link #oldMembership} has the zones and
+     *     quorums of the old cluster
      * @param founding names the new cluster: the same for each member, and never used for another restoration
      * @param storage an empty storage; closed when this returns
-     * @throws IOException if the storage is not empty, or something cannot be read or written; then it has to be
-     *     emptied, as no node starts with it
+     * @throws IOException if there is a {@link #shortfall}, or the storage is not empty; or if something cannot be read
+     *     or written: then the storage has to be emptied, as no node starts with it
      * @throws PaxosException.InvalidConfiguration if the members or alpha make no sense, or the node is none of them
      */
     public void restore(int node, Membership membership, String founding, DurableStorage storage) throws IOException {
+        if (!shortfall.isEmpty() && !allowsIncomplete) {
+            throw new IOException("nothing was restored: " + shortfall + ". Use another copy if there is one, or accept"
+                    + " the state up to slot " + last + ", of " + lastTime + " (--allow-incomplete)");
+        }
         List<Value> ends = keepsSessions ? List.of() : sessions().ends();
         FoundingRecord record = record(node, membership, founding, last + ends.size());
         Bytes stored = storage.foundingRecord();

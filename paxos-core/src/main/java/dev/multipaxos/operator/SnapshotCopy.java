@@ -8,7 +8,6 @@ import dev.multipaxos.wire.ClientMessage.Operate;
 import dev.multipaxos.wire.ClientMessage.Operated;
 import dev.multipaxos.wire.ClientMessage.Status;
 import dev.multipaxos.wire.ClientMessage.Task;
-import dev.multipaxos.wire.Contact;
 import dev.multipaxos.wire.FoundingRecordCodec;
 import dev.multipaxos.wire.SnapshotCodec;
 import java.io.ByteArrayInputStream;
@@ -17,24 +16,12 @@ import java.io.OutputStream;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Has a member take a snapshot, and copies it away part by part. A connection that breaks is made again for some time.
- */
+/** Has one member take a snapshot, and copies it part by part. A failed request is retried until the timeout. */
 final class SnapshotCopy {
     private static final int PART_BYTES = 2 << 20;
     private static final long PAUSE_MILLIS = 20;
-    /** A member keeps the snapshot for longer than this though nobody asks for it. */
-    private static final long PATIENCE_NANOS = 20_000_000_000L;
 
-    private final Operator operator;
-    private final String member;
-
-    SnapshotCopy(Operator operator, String member) {
-        this.operator = operator;
-        this.member = member;
-    }
-
-    /** What was written so far is of no use, and another attempt may go better. */
+    /** The bytes written so far are useless, and another attempt may succeed. */
     static final class BrokenOff extends IOException {
         private static final long serialVersionUID = 1;
 
@@ -43,21 +30,49 @@ final class SnapshotCopy {
         }
     }
 
-    /** {@return what the backup says of itself} */
-    BackupHeader write(OutputStream out) throws IOException {
-        Description cluster = Operator.await(operator.describe(member));
-        Operated id = Operator.await(operator.snapshot(member, executed(chosen(cluster))));
+    /**
+     * What to copy.
+     *
+     * @param member the member's address
+     * @param slot a slot that the member has executed, and that the snapshot must reach
+     * @param begunMillis when the backup began
+     * @param isStale false if a quorum has confirmed the slot after that time
+     */
+    record Source(String member, long slot, long begunMillis, boolean isStale) {}
+
+    private final MemberRequests requests;
+    private final Source source;
+    private final String member;
+    private boolean hasWritten;
+
+    SnapshotCopy(MemberRequests requests, Source source) {
+        this.requests = requests;
+        this.source = source;
+        this.member = source.member();
+    }
+
+    /** {@return whether the stream has received any bytes} */
+    boolean hasWritten() {
+        return hasWritten;
+    }
+
+    /** {@return the header of the backup, without its encryption} */
+    BackupHeader write(OutputStream out, BackupCipher.@Nullable Key key) throws IOException {
+        Description cluster = Waits.await(requests.describe(member));
+        Operated id = Waits.await(requests.snapshot(member, source.slot()));
         Bytes first = part(id, 0);
         BackupHeader header = new BackupHeader(
                 false,
                 FoundingRecordCodec.decode(cluster.foundingRecord()),
                 cluster.node(),
                 id.slot(),
-                SnapshotCodec.readHeader(new ByteArrayInputStream(first.array(), first.offset(), first.length()))
-                        .logTimeMillis(),
-                System.currentTimeMillis(),
-                cluster.contacts());
-        BackupOutput backup = new BackupOutput(out, header);
+                logTimeMillis(first),
+                source.begunMillis(),
+                cluster.contacts(),
+                source.isStale(),
+                null);
+        hasWritten = true;
+        BackupOutput backup = new BackupOutput(out, header, key);
         CRC32C checksum = new CRC32C();
         long offset = 0;
         for (Bytes part = first; part.length() > 0; part = part(id, offset)) {
@@ -66,45 +81,18 @@ final class SnapshotCopy {
             offset += part.length();
         }
         if (offset != id.bytes() || (int) checksum.getValue() != id.checksum()) {
-            throw new BrokenOff(
-                    "the snapshot that came from " + member + " is not what it has: take another backup", null);
+            throw new BrokenOff(member + ": the copied snapshot does not match its checksum", null);
         }
         backup.end();
         return header;
     }
 
-    /** {@return a slot behind which nothing was answered yet} The leader is the first to know what is chosen. */
-    private long chosen(Description cluster) throws IOException {
-        for (Contact contact : cluster.contacts()) {
-            if (contact.node() == cluster.leader()) {
-                try {
-                    return Operator.await(operator.status(contact.address()))
-                            .log()
-                            .chosenUpTo();
-                } catch (PaxosException.Unavailable e) {
-                    break; // perhaps the members know it by an address that leads nowhere from here
-                }
-            }
-        }
-        return Operator.await(operator.status(member)).log().knownUpTo();
-    }
-
-    /** Waits for a member that lags. {@return what it has executed then} */
-    private long executed(long wanted) throws IOException {
-        long begun = System.nanoTime();
-        long before = 0;
-        while (true) {
-            long now = Operator.await(operator.status(member)).log().executedSlot();
-            if (now >= wanted) {
-                return now;
-            } else if (now > before) {
-                before = now;
-                begun = System.nanoTime();
-            } else if (System.nanoTime() - begun > PATIENCE_NANOS) {
-                throw new PaxosException.Unavailable(member + " has executed slot " + now
-                        + ", and gets no further, but slot " + wanted + " is chosen. Ask another member");
-            }
-            Operator.pause(PAUSE_MILLIS);
+    private long logTimeMillis(Bytes first) throws BrokenOff {
+        try {
+            return SnapshotCodec.readHeader(new ByteArrayInputStream(first.array(), first.offset(), first.length()))
+                    .logTimeMillis();
+        } catch (IOException e) {
+            throw new BrokenOff(member + ": its snapshot cannot be read: " + e.getMessage(), e);
         }
     }
 
@@ -112,26 +100,32 @@ final class SnapshotCopy {
         if (offset == id.bytes()) {
             return Bytes.EMPTY;
         }
-        Operate question =
+        Operate request =
                 new Operate(1, Task.SNAPSHOT_PART, 0, id.slot(), id.bytes(), id.checksum(), offset, PART_BYTES);
         long begun = System.nanoTime();
+        long responded = begun;
         while (true) {
             try {
-                Operated answer = Operator.await(operator.ask(member, question));
-                if (answer.status() == Status.OK) {
-                    return answer.body();
-                } else if (answer.status() != Status.OVERLOADED) {
-                    throw new BrokenOff(member + ": " + answer.body().toUtf8(), null);
+                Operated response = Waits.await(requests.send(member, request));
+                responded = System.nanoTime();
+                if (response.status() == Status.OK) {
+                    return response.body();
+                } else if (response.status() != Status.OVERLOADED
+                        || responded - begun > requests.snapshotTimeout().toNanos()) {
+                    throw brokenOff(id, offset, MemberRequests.reason(response));
                 }
-                Operator.pause(PAUSE_MILLIS);
+                Waits.pause(PAUSE_MILLIS);
             } catch (PaxosException.Unavailable e) {
-                if (System.nanoTime() - begun > PATIENCE_NANOS) {
-                    throw new BrokenOff(
-                            "the copy broke off after " + offset + " of " + id.bytes() + " bytes: " + e.getMessage(),
-                            e);
+                if (System.nanoTime() - responded >= requests.timeout().toNanos()) {
+                    throw brokenOff(id, offset, Waits.reason(member, e));
                 }
-                Operator.pause(Operator.LATER_MILLIS);
+                Waits.pause(MemberRequests.RETRY_MILLIS);
             }
         }
+    }
+
+    private BrokenOff brokenOff(Operated id, long offset, String why) {
+        return new BrokenOff(
+                member + ": the copy broke off after " + offset + " of " + id.bytes() + " bytes: " + why, null);
     }
 }

@@ -17,6 +17,7 @@ import dev.multipaxos.wire.WireException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
@@ -185,9 +186,14 @@ final class StoragePast implements Past {
     }
 
     @Override
-    public String trouble() {
+    public List<String> warnings() {
+        return refusal.isEmpty() ? List.of() : List.of(refusal);
+    }
+
+    @Override
+    public String missing() {
         return last >= chosenUpTo
-                ? refusal
+                ? ""
                 : "slots up to " + chosenUpTo + " were chosen, but " + storage + " has lost slot " + (last + 1);
     }
 

@@ -1,18 +1,17 @@
 package dev.multipaxos.tools;
 
-import dev.multipaxos.PaxosException;
-import dev.multipaxos.operator.Operator;
+import dev.multipaxos.operator.BackupOptions;
+import dev.multipaxos.operator.BackupResult;
+import dev.multipaxos.storage.StorageKeys;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
-import java.nio.channels.Channels;
-import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
+import java.time.Duration;
 import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -21,7 +20,9 @@ import picocli.CommandLine.Option;
 @Command(
         name = "backup",
         sortOptions = false,
-        description = "Copies the state of a running cluster away, from a member that does not lead.",
+        description =
+                "Copies the state of a running cluster from a healthy member. The backup holds every command that was"
+                        + " acknowledged before it began, or the command fails.",
         footer = {
             "",
             "Example: paxos backup --at db1:7001,db2:7001 --to /backup/monday.paxos",
@@ -58,79 +59,105 @@ final class BackupCommand implements Callable<Integer> {
             description = "with --follow: how often the whole state is copied again (${DEFAULT-VALUE})")
     private String every;
 
+    @Option(
+            names = "--report-every",
+            paramLabel = "TIME",
+            defaultValue = "1m",
+            description = "with --follow: how often the lag is printed (${DEFAULT-VALUE})")
+    private String reportEvery;
+
+    @Option(
+            names = "--keys",
+            paramLabel = "FILE",
+            description =
+                    "encrypt the backup with the last key of this file, which has the format of the members' key file")
+    private @Nullable String keys;
+
+    @Option(
+            names = "--allow-stale",
+            description =
+                    "if no quorum confirms the backup within the timeout, copy the member that has executed the most;"
+                            + " acknowledged commands may be missing")
+    private boolean allowStale;
+
     /** Made by picocli. */
     BackupCommand() {}
 
     @Override
     public Integer call() throws IOException {
         Cluster cluster = connection.cluster();
-        try (Operator operator = cluster.operator()) {
-            if (follow) {
-                operator.follow(
-                        path(),
-                        cluster.addresses(),
-                        Setting.ofOption("--every", every).duration(),
-                        output::progress);
-                return 0;
+        BackupOptions options = options();
+        if (follow) {
+            follow(cluster, options);
+        } else if (to.equals(STREAM)) {
+            // System.out would not report that the disk behind it is full.
+            try (OutputStream out = new FileOutputStream(FileDescriptor.out)) {
+                BackupResult result = cluster.operate(operator -> operator.backUp(cluster.addresses(), out, options));
+                warn(result);
+                output.progress("slot " + result.slot() + ", from " + result.member());
             }
-            String member = operator.follower(cluster.addresses());
-            if (to.equals(STREAM)) {
-                // System.out would not tell that the disk behind it is full.
-                try (OutputStream out = new FileOutputStream(FileDescriptor.out)) {
-                    output.progress("slot " + operator.backUp(member, out) + ", from " + member);
-                }
-                return 0;
-            }
+        } else {
             Path file = path();
             if (Files.exists(file)) {
                 throw new CommandFailed(
                         CommandFailed.USAGE, "--to: " + file + " is there already: name another file, or remove it");
             }
-            tell(file, member, write(operator, member, file));
-            return 0;
-        } catch (PaxosException.Unavailable e) {
-            throw new CommandFailed(CommandFailed.UNAVAILABLE, String.valueOf(e.getMessage()));
+            BackupResult result = cluster.operate(operator -> operator.backUp(cluster.addresses(), file, options));
+            warn(result);
+            tell(file, result);
         }
+        return 0;
+    }
+
+    private BackupOptions options() {
+        BackupOptions options = BackupOptions.defaults().withStaleAllowed(allowStale);
+        return keys == null
+                ? options
+                : options.withKeys(new FileBackupKeys(
+                        StorageKeys.file(Setting.ofOption("--keys", keys).existingFile()), false));
+    }
+
+    private void follow(Cluster cluster, BackupOptions options) throws IOException {
+        if (to.equals(STREAM) || Files.isRegularFile(path())) {
+            throw new CommandFailed(CommandFailed.USAGE, "--to: with --follow, '" + to + "' must be a directory");
+        }
+        Duration interval = Setting.ofOption("--every", every).duration();
+        FollowReporter reporter = new FollowReporter(
+                output, Setting.ofOption("--report-every", reportEvery).duration());
+        cluster.operate(operator -> {
+            operator.follow(path(), cluster.addresses(), interval, options, reporter);
+            return 0;
+        });
     }
 
     private Path path() {
         return Setting.ofOption("--to", to).path();
     }
 
-    /** The file has its name only once it is whole and on the disk. */
-    private static long write(Operator operator, String member, Path file) throws IOException {
-        Path unfinished = file.resolveSibling(file.getFileName() + ".new");
-        try {
-            long slot;
-            try (FileChannel channel = FileChannel.open(
-                            unfinished,
-                            StandardOpenOption.CREATE,
-                            StandardOpenOption.WRITE,
-                            StandardOpenOption.TRUNCATE_EXISTING);
-                    OutputStream out = Channels.newOutputStream(channel)) {
-                slot = operator.backUp(member, out);
-                channel.force(true);
-            }
-            Files.move(unfinished, file, StandardCopyOption.ATOMIC_MOVE);
-            return slot;
-        } finally {
-            Files.deleteIfExists(unfinished);
+    private void warn(BackupResult result) {
+        if (result.isStale()) {
+            output.progress(
+                    "WARNING: the backup is stale: no quorum confirmed it, so it may lack acknowledged commands");
         }
     }
 
-    private void tell(Path file, String member, long slot) throws IOException {
+    private void tell(Path file, BackupResult result) throws IOException {
         long bytes = Files.size(file);
         if (output.isJson()) {
             output.json(json -> {
                 json.writeStartObject();
                 json.writeStringField("file", file.toString());
                 json.writeNumberField("bytes", bytes);
-                json.writeNumberField("slot", slot);
-                json.writeStringField("member", member);
+                json.writeNumberField("slot", result.slot());
+                json.writeStringField("member", result.member());
+                json.writeBooleanField("stale", result.isStale());
+                json.writeStringField("key", result.keyId());
                 json.writeEndObject();
             });
         } else {
-            output.line(file + ": the state up to slot " + slot + ", " + bytes + " bytes, from " + member);
+            output.line(
+                    file + ": the state up to slot " + result.slot() + ", " + bytes + " bytes, from " + result.member()
+                            + (result.keyId().isEmpty() ? "" : ", encrypted with key '" + result.keyId() + "'"));
         }
     }
 }

@@ -6,6 +6,7 @@ import dev.multipaxos.MembershipChange.Progress;
 import dev.multipaxos.MembershipChange.Stage;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.transport.netty.MemberList;
 import dev.multipaxos.transport.netty.PaxosClient;
 import java.io.IOException;
 import java.util.Set;
@@ -45,22 +46,28 @@ final class Change {
     private @Nullable Long again;
 
     /** Asks for a change, and tells how far it is until it is done. */
-    int run(MembersCommand command, Function<Members, MembershipChange> wish) throws IOException, InterruptedException {
+    int run(MembersCommand command, Function<Members, MembershipChange> wish) throws IOException {
         Output output = command.output();
         Cluster cluster = command.connection().cluster();
         long id = again == null ? ThreadLocalRandom.current().nextLong(1, ID_MAX) : again;
-        Set<Integer> before = cluster.members().members(); // somebody answers: what is asked for now has much time
-        try (PaxosClient<Bytes, Bytes> client = cluster.client(cluster.addresses())) {
-            MembershipChange change = begin(client.members().withId(id), wish);
-            output.progress("change " + id + " is asked for; if this command ends early, ask again with --again " + id);
-            Set<Integer> members = follow(change, output);
-            Set<Integer> removed = new TreeSet<>(before);
-            removed.removeAll(members);
-            tell(output, id, members, removed);
-            return 0;
-        } catch (ExecutionException e) {
-            throw failure(e.getCause(), id);
-        }
+        return cluster.operate(operator -> {
+            MemberList before = Survey.listOf(operator.listMembers(cluster.addresses()));
+            LeaderWatch watch = new LeaderWatch(operator, cluster, before);
+            try (PaxosClient<Bytes, Bytes> client = cluster.client(watch.addresses())) {
+                MembershipChange change = begin(client.members().withId(id), wish);
+                output.progress(
+                        "change " + id + " is asked for; if this command ends early, ask again with --again " + id);
+                Set<Integer> members = follow(change, watch, output);
+                Set<Integer> removed = new TreeSet<>(before.members());
+                removed.removeAll(members);
+                tell(output, id, members, removed);
+                return 0;
+            } catch (ExecutionException e) {
+                throw failure(e.getCause(), id);
+            } catch (PaxosException.Unavailable | InterruptedException e) {
+                throw failure(e, id);
+            }
+        });
     }
 
     private MembershipChange begin(Members members, Function<Members, MembershipChange> wish) {
@@ -69,14 +76,8 @@ final class Change {
                     ? members
                     : members.withDeadline(Setting.ofOption("--within", within).duration());
             if (quorums != null) {
-                Setting given = Setting.ofOption("--quorums", quorums);
-                String[] both = given.value().split("\\s*,\\s*", -1);
-                if (both.length != 2) {
-                    throw given.wrong("is not two numbers with a comma between them, such as 3,2");
-                }
-                asked = asked.withQuorums(
-                        Setting.ofOption("--quorums", both[0]).positive(),
-                        Setting.ofOption("--quorums", both[1]).positive());
+                int[] sizes = Setting.ofOption("--quorums", quorums).pair();
+                asked = asked.withQuorums(sizes[0], sizes[1]);
             }
             return wish.apply(asked);
         } catch (IllegalArgumentException e) {
@@ -84,8 +85,8 @@ final class Change {
         }
     }
 
-    private static Set<Integer> follow(MembershipChange change, Output output)
-            throws ExecutionException, InterruptedException {
+    private static Set<Integer> follow(MembershipChange change, LeaderWatch watch, Output output)
+            throws ExecutionException, InterruptedException, IOException {
         Progress said = new Progress(Stage.WAITING, 0, 0, "");
         Progress last = said;
         for (int looks = 1; ; looks++) {
@@ -99,6 +100,9 @@ final class Change {
                     said = now;
                 }
                 last = now;
+                if (looks % LOOKS_A_LINE == 0) {
+                    watch.check();
+                }
             }
         }
     }

@@ -33,7 +33,7 @@ final class ChangeCommands {
         private List<Integer> added;
 
         @Override
-        public Integer call() throws IOException, InterruptedException {
+        public Integer call() throws IOException {
             return change.run(members, wish -> wish.change(Set.of(), new TreeSet<>(added)));
         }
     }
@@ -55,7 +55,7 @@ final class ChangeCommands {
         private List<Integer> removed;
 
         @Override
-        public Integer call() throws IOException, InterruptedException {
+        public Integer call() throws IOException {
             return change.run(members, wish -> wish.change(new TreeSet<>(removed), Set.of()));
         }
     }
@@ -86,7 +86,7 @@ final class ChangeCommands {
         private List<Integer> added;
 
         @Override
-        public Integer call() throws IOException, InterruptedException {
+        public Integer call() throws IOException {
             return change.run(members, wish -> wish.change(new TreeSet<>(removed), new TreeSet<>(added)));
         }
     }
@@ -115,7 +115,7 @@ final class ChangeCommands {
         private Counted counted;
 
         @Override
-        public Integer call() throws IOException, InterruptedException {
+        public Integer call() throws IOException {
             return change.run(
                     members, wish -> wish.withZones(counted == Counted.ON).change(Set.of(), Set.of()));
         }

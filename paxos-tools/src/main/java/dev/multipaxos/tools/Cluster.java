@@ -5,33 +5,32 @@ import dev.multipaxos.Limits;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.operator.Operator;
-import dev.multipaxos.transport.netty.MemberList;
 import dev.multipaxos.transport.netty.NettyOptions;
 import dev.multipaxos.transport.netty.NettyTransport;
 import dev.multipaxos.transport.netty.PaxosClient;
 import dev.multipaxos.transport.netty.Tls;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
-import java.util.Objects;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
-import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The members that a command asks.
+ * The members that a command contacts.
  *
  * @param addresses {@code host:port} each
- * @param timeout how long to wait for an answer
+ * @param place the option, or the file and line, that named the addresses
+ * @param timeout how long to wait for a response
+ * @param snapshotTimeout how long to wait for a snapshot that makes no progress
  * @param group their group
- * @param tls who this side is to them, and whom it believes; null to go without
+ * @param tls this side's certificate and the trusted authorities; null for plain TCP
  */
 record Cluster(
         List<String> addresses,
+        String place,
         Duration timeout,
+        Duration snapshotTimeout,
         int group,
         @Nullable Tls tls) {
 
@@ -42,8 +41,13 @@ record Cluster(
     private static final Duration HALF_MIN = Duration.ofMillis(1);
     private static final Duration HALF_MAX = Duration.ofHours(1);
 
-    /** {@return a client; whoever asks for it closes it} */
-    PaxosClient<Bytes, Bytes> client(List<String> servers) {
+    /** Work that needs an operator. */
+    interface Task<T> {
+        T run(Operator operator) throws IOException;
+    }
+
+    /** {@return a client, which the caller closes} */
+    PaxosClient<Bytes, Bytes> client(Collection<String> servers) {
         Duration half = half();
         PaxosClient.Builder<Bytes, Bytes> builder = PaxosClient.builder(Codec.bytes(), Codec.bytes())
                 .servers(servers.toArray(String[]::new))
@@ -58,88 +62,55 @@ record Cluster(
         }
     }
 
-    /** {@return what asks single members; whoever asks for it closes it} */
-    Operator operator() {
+    /** Runs a task with an operator, and adds advice about this command's options to its failures. */
+    <T> T operate(Task<T> task) throws IOException {
+        try (Operator operator = operator()) {
+            return task.run(operator);
+        } catch (PaxosException.InvalidConfiguration e) {
+            throw new CommandFailed(CommandFailed.USAGE, place + ": " + String.join("; ", e.problems()));
+        } catch (PaxosException.Unavailable e) {
+            String message = String.valueOf(e.getMessage());
+            throw new CommandFailed(CommandFailed.UNAVAILABLE, message + advice(message));
+        }
+    }
+
+    private String advice(String message) {
+        if (!message.startsWith("no member has answered")) {
+            return "";
+        }
+        return tls == null && message.contains("TLS")
+                ? "\nSay who you are with --certificate, --key and --trust"
+                : "\nStart one, or say with --at where they are";
+    }
+
+    private Operator operator() {
         NettyOptions options = NettyOptions.defaults()
                 .withPeerOutboundBytesMax(2 * FRAME_BYTES_MAX) // it must hold the largest frame, and nothing is sent
                 .withClientOutboundBytesMax(2 * FRAME_BYTES_MAX)
-                .withHandshakeDeadline(half()) // a question has twice as long
+                .withHandshakeDeadline(half()) // a request has twice as long
                 .withNativeEpoll(false);
         NettyTransport transport = tls == null ? NettyTransport.tcp(options) : NettyTransport.tls(tls, options);
         try {
-            return Operator.start(transport, group, Limits.defaults().withFrameBytes(FRAME_BYTES_MAX));
+            return Operator.start(transport, group, Limits.defaults().withFrameBytes(FRAME_BYTES_MAX))
+                    .withTimeouts(timeout, snapshotTimeout);
         } catch (IOException e) {
             throw new CommandFailed(CommandFailed.USAGE, CommandFailed.text(e));
+        } catch (PaxosException.InvalidConfiguration e) {
+            throw new CommandFailed(CommandFailed.USAGE, String.valueOf(e.getMessage()));
         }
     }
 
-    /**
-     * Asks who the members are, all at the same time, so that each which does not answer can be named with its reason.
-     *
-     * @return the first answer
-     */
-    MemberList members() {
-        List<PaxosClient<Bytes, Bytes>> clients = new ArrayList<>();
-        try {
-            List<CompletableFuture<MemberList>> answers = new ArrayList<>();
-            for (String address : addresses) {
-                PaxosClient<Bytes, Bytes> client = client(List.of(address));
-                clients.add(client);
-                answers.add(client.listMembers());
-            }
-            return first(answers);
-        } finally {
-            clients.forEach(PaxosClient::close);
-        }
-    }
-
-    private MemberList first(List<CompletableFuture<MemberList>> answers) {
-        CompletableFuture<MemberList> first = new CompletableFuture<>();
-        AtomicInteger open = new AtomicInteger(answers.size());
-        BiConsumer<@Nullable MemberList, @Nullable Throwable> told = (list, failure) -> {
-            if (list != null) {
-                first.complete(list);
-            } else if (open.decrementAndGet() == 0) {
-                first.completeExceptionally(Objects.requireNonNull(failure));
-            }
-        };
-        List<CompletableFuture<MemberList>> heard =
-                answers.stream().map(answer -> answer.whenComplete(told)).toList();
-        try {
-            return first.join();
-        } catch (CompletionException e) {
-            StringBuilder reasons = new StringBuilder();
-            for (int i = 0; i < heard.size(); i++) {
-                String address = addresses.get(i);
-                Throwable failure = heard.get(i).handle((list, why) -> why).join();
-                reasons.append("\n  ").append(address).append(": ").append(trouble(address, failure));
-            }
-            throw new CommandFailed(
-                    CommandFailed.UNAVAILABLE,
-                    "no member has answered within " + seconds(timeout) + ":" + reasons
-                            + (tls == null && reasons.indexOf("TLS") >= 0
-                                    ? "\nSay who you are with --certificate, --key and --trust"
-                                    : "\nStart one, or say with --at where they are"));
-        }
-    }
-
-    /** {@return why a member did not do what it was asked for, without its address, with which such messages begin} */
+    /** {@return why a request failed, without the member's address, with which such messages begin} */
     static String trouble(String address, Throwable failure) {
         Throwable cause =
                 failure instanceof CompletionException && failure.getCause() != null ? failure.getCause() : failure;
-        String trouble = String.valueOf(cause.getMessage()).replaceFirst("^.*Last trouble: ", "");
+        String trouble = String.valueOf(cause.getMessage());
         return trouble.startsWith(address + ": ") ? trouble.substring(address.length() + 2) : trouble;
     }
 
-    /**
-     * {@return a half of the time, as far as connections can have that: what fails at the end is to be known before it}
-     */
+    /** {@return half of the timeout, within the limits of connections, so that a failed attempt is known in time} */
     private Duration half() {
         Duration half = timeout.dividedBy(2);
         return half.compareTo(HALF_MIN) < 0 ? HALF_MIN : half.compareTo(HALF_MAX) > 0 ? HALF_MAX : half;
-    }
-
-    private static String seconds(Duration time) {
-        return time.toMillis() % 1_000 == 0 ? time.toSeconds() + " s" : time.toMillis() + " ms";
     }
 }

@@ -25,6 +25,10 @@ final class Connection {
     /** The variable that names a file of settings for all commands. */
     static final String FILE_VARIABLE = "PAXOS_CONFIG";
 
+    private static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(10);
+    /** A state machine may prepare a large snapshot for a long time before it writes the first byte. */
+    private static final Duration DEFAULT_SNAPSHOT_TIMEOUT = Duration.ofMinutes(10);
+
     private static final String AT = "at";
     private static final String TIMEOUT = "timeout";
     private static final String GROUP = "group";
@@ -56,7 +60,7 @@ final class Connection {
             names = "--" + TIMEOUT,
             paramLabel = "TIME",
             scope = ScopeType.INHERIT,
-            description = "how long to wait for an answer: 10 or 10s (the default), 500ms, 2m")
+            description = "how long to wait without progress: 10 or 10s (the default), 500ms, 2m")
     private @Nullable String timeout;
 
     @Option(
@@ -134,9 +138,12 @@ final class Connection {
         settings.putAll(options);
         Setting wait = settings.get(TIMEOUT);
         Setting number = settings.get(GROUP);
+        Setting members = settings.get(AT);
         return new Cluster(
-                addresses(settings.get(AT)),
-                wait == null ? Duration.ofSeconds(10) : wait.duration(),
+                addresses(members),
+                members == null ? "--" + AT : members.place(),
+                wait == null ? DEFAULT_TIMEOUT : wait.duration(),
+                wait == null ? DEFAULT_SNAPSHOT_TIMEOUT : wait.duration(),
                 number == null ? 1 : number.positive(),
                 tls(settings));
     }
@@ -150,7 +157,7 @@ final class Connection {
     private static List<String> addresses(@Nullable Setting at) {
         List<String> addresses = at == null
                 ? List.of()
-                : Arrays.stream(at.value().split("[,;\\s]+"))
+                : Arrays.stream(at.value().split("[,;\\s\"']+"))
                         .map(each -> each.replaceFirst("^\\d+=", ""))
                         .filter(each -> !each.isEmpty())
                         .toList();
@@ -166,7 +173,8 @@ final class Connection {
     private static @Nullable Tls tls(Map<String, Setting> settings) {
         Setting store = settings.get(KEY_STORE);
         if (store != null) {
-            return Tls.keyStore(store.path(), password(needed(settings, PASSWORD_FILE, store)));
+            String password = password(needed(settings, PASSWORD_FILE, store));
+            return Tls.keyStore(store.existingFile(), password);
         }
         List<Setting> given = new ArrayList<>();
         for (String name : List.of(CERTIFICATE, KEY, TRUST, PASSWORD_FILE)) {
@@ -178,9 +186,9 @@ final class Connection {
         return given.isEmpty()
                 ? null
                 : Tls.pem(
-                        needed(settings, CERTIFICATE, given.get(0)).path(),
-                        needed(settings, KEY, given.get(0)).path(),
-                        needed(settings, TRUST, given.get(0)).path());
+                        needed(settings, CERTIFICATE, given.get(0)).existingFile(),
+                        needed(settings, KEY, given.get(0)).existingFile(),
+                        needed(settings, TRUST, given.get(0)).existingFile());
     }
 
     private static Setting needed(Map<String, Setting> settings, String name, Setting because) {

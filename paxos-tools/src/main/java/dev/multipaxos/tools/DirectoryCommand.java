@@ -24,7 +24,9 @@ abstract class DirectoryCommand implements Callable<Integer> {
     @Spec
     private CommandSpec spec;
 
-    @Parameters(paramLabel = "DIRECTORY", description = "the directory of the storage")
+    @Parameters(
+            paramLabel = "DIRECTORY",
+            description = "the directory of the storage; for verify also a backup file or directory")
     private Path directory;
 
     @Mixin
@@ -39,7 +41,8 @@ abstract class DirectoryCommand implements Callable<Integer> {
     @Option(
             names = "--keys",
             paramLabel = "FILE",
-            description = "the keys of an encrypted directory, as the node has them; without them less can be told")
+            description =
+                    "the keys of an encrypted directory or backup, as the node has them; without them less can be told")
     private @Nullable String keys;
 
     /**
@@ -50,7 +53,7 @@ abstract class DirectoryCommand implements Callable<Integer> {
     abstract int run(PrintWriter out) throws IOException;
 
     @Override
-    public final Integer call() throws IOException {
+    public Integer call() throws IOException {
         if (!Files.isDirectory(directory)) {
             throw new ParameterException(spec.commandLine(), directory + " is not a directory");
         }
@@ -67,13 +70,18 @@ abstract class DirectoryCommand implements Callable<Integer> {
 
     final void visit(DirectoryVisitor visitor) throws IOException {
         Disk disk = new FileSystemDisk(directory);
-        boolean isStorage = keys == null
-                ? FileStorage.inspect(disk, visitor)
-                : FileStorage.inspect(
-                        disk, StorageKeys.file(Setting.ofOption("--keys", keys).path()), visitor);
+        StorageKeys given = keys();
+        boolean isStorage =
+                given == null ? FileStorage.inspect(disk, visitor) : FileStorage.inspect(disk, given, visitor);
         if (!isStorage) {
             throw new ParameterException(spec.commandLine(), directory + " is not the directory of a storage");
         }
+    }
+
+    final @Nullable StorageKeys keys() {
+        return keys == null
+                ? null
+                : StorageKeys.file(Setting.ofOption("--keys", keys).path());
     }
 
     final ParameterException wrong(String problem) {

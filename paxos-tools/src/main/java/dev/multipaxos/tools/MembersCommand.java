@@ -46,7 +46,8 @@ final class MembersCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        MemberList list = connection.cluster().members();
+        Cluster cluster = connection.cluster();
+        MemberList list = cluster.operate(operator -> Survey.listOf(operator.listMembers(cluster.addresses())));
         if (output.isJson()) {
             output.json(json -> write(json, list));
             return 0;
@@ -56,7 +57,7 @@ final class MembersCommand implements Callable<Integer> {
                     + (member == list.leader() ? "  leads" : ""));
         }
         if (list.leader() == 0) {
-            output.line("no leader is known to the member that answered");
+            output.line("no member that answered knows a leader, so this list may be out of date");
         }
         if (!list.settled()) {
             output.line("the last change is not settled yet: who was removed is still needed");

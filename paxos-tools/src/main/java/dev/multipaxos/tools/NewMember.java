@@ -34,6 +34,19 @@ final class NewMember {
     private @Nullable String members;
 
     @Option(
+            names = "--zones",
+            paramLabel = "ZONES",
+            description =
+                    "the new members' zones, such as 'east=1,2 west=3,4 north=5', or none; else those of the old cluster")
+    private @Nullable String zones;
+
+    @Option(
+            names = "--quorums",
+            paramLabel = "ELECT,CHOOSE",
+            description = "the new cluster's quorums, such as 3,2, or majority; else those of the old one")
+    private @Nullable String quorums;
+
+    @Option(
             names = "--founding",
             paramLabel = "NAME",
             description =
@@ -49,8 +62,7 @@ final class NewMember {
     @Option(
             names = "--keys",
             paramLabel = "FILE",
-            description =
-                    "keys for encrypted directories, for the one that is made, too; see 'Encryption at rest' in the guide")
+            description = "keys that read an encrypted backup or directory, and that encrypt the new directory")
     private @Nullable String keys;
 
     @Option(
@@ -58,9 +70,14 @@ final class NewMember {
             description = "end the sessions of the old cluster, as a time-out does: for a copy beside the original")
     private boolean withoutSessions;
 
-    /** {@return whether a member is to be made} */
+    @Option(
+            names = "--allow-incomplete",
+            description = "if slots are missing or damaged, restore those before them instead of failing")
+    private boolean allowIncomplete;
+
+    /** {@return whether a member is to be made; a forgotten {@code --to} must not look like a finished restore} */
     boolean isWanted() {
-        return to != null;
+        return to != null || members != null || node != 0;
     }
 
     /** {@return a storage in a directory, with the keys} */
@@ -102,10 +119,13 @@ final class NewMember {
         if (withoutSessions) {
             restoration.withoutSessions();
         }
-        List<String> all = list(members);
+        if (allowIncomplete) {
+            restoration.allowIncomplete();
+        }
         Membership membership;
         try {
-            membership = Membership.of(all.toArray(String[]::new));
+            membership = QuorumLayout.apply(
+                    Membership.of(list(members).toArray(String[]::new)), restoration.oldMembership(), zones, quorums);
             restoration.restore(node, membership, name, storage(directory));
         } catch (PaxosException.InvalidConfiguration e) {
             throw new CommandFailed(CommandFailed.USAGE, String.valueOf(e.getMessage()));
@@ -121,17 +141,20 @@ final class NewMember {
                 json.writeNumberField("slot", restoration.slot());
                 json.writeStringField("time", restoration.time().toString());
                 json.writeStringField("founding", name);
+                json.writeStringField("membership", QuorumLayout.expression(membership));
+                json.writeBooleanField("complete", restoration.shortfall().isEmpty());
                 json.writeEndObject();
             });
             return;
         }
         output.line(directory + ": node " + node + " of a new cluster, with all that was chosen up to slot "
                 + restoration.slot() + ", " + restoration.time());
+        output.line("It has the " + QuorumLayout.describe(membership));
         if (founding == null && membership.members().size() > 1) {
             output.line(
                     "Make the other members in the same way, each with its own --node, and with --founding " + name);
         }
-        output.line("Then start all of them: member(" + node + ", Membership.of(\"" + String.join("\", \"", all)
-                + "\"))" + (alpha == null ? "" : ", Limits.alpha " + alpha) + ". " + command);
+        output.line("Then start all of them: member(" + node + ", " + QuorumLayout.expression(membership) + ")"
+                + (alpha == null ? "" : ", Limits.alpha " + alpha) + ". " + command);
     }
 }

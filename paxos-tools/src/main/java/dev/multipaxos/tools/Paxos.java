@@ -10,6 +10,7 @@ import picocli.CommandLine.Command;
         versionProvider = Program.Version.class,
         subcommands = {
             StatusCommand.class,
+            SafeToStopCommand.class,
             MembersCommand.class,
             TransferCommand.class,
             SnapshotCommand.class,

@@ -1,5 +1,6 @@
 package dev.multipaxos.tools;
 
+import dev.multipaxos.operator.BackupKeys;
 import dev.multipaxos.operator.Restoration;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -24,7 +25,7 @@ import picocli.CommandLine.Parameters;
         sortOptions = false,
         description = {
             "Makes a member of a new cluster from a backup. Run it for each member, then start them.",
-            "Without --to it tells what is in the backup.",
+            "Without --to it checks the files that it would use, and tells what is in them.",
             "Nothing of the old cluster can get into the new one, and the backup stays as it is."
         },
         footer = {
@@ -55,6 +56,9 @@ final class RestoreCommand implements Callable<Integer> {
                     "leave out what was proposed later: 2026-12-23T08:15:00Z, or '2026-12-23 08:15' in this machine's time zone")
     private @Nullable String time;
 
+    @Option(names = "--require-encryption", description = "with --keys: refuse a backup that is not encrypted")
+    private boolean requireEncryption;
+
     /** Made by picocli. */
     RestoreCommand() {}
 
@@ -69,15 +73,16 @@ final class RestoreCommand implements Callable<Integer> {
         try (Restoration restoration = open(place)) {
             if (member.isWanted()) {
                 member.make(restoration, "The old cluster, if it still runs, goes on by itself", output);
-            } else {
-                tell(place, restoration);
+                return 0;
             }
+            tell(place, restoration);
+            return restoration.shortfall().isEmpty() ? 0 : CommandFailed.FAILED;
         }
-        return 0;
     }
 
     private void tell(Path place, Restoration restoration) throws IOException {
         String cluster = Long.toHexString(restoration.cluster());
+        String layout = QuorumLayout.describe(restoration.oldMembership());
         if (output.isJson()) {
             output.json(json -> {
                 json.writeStartObject();
@@ -85,21 +90,32 @@ final class RestoreCommand implements Callable<Integer> {
                 json.writeStringField("cluster", cluster);
                 json.writeNumberField("slot", restoration.slot());
                 json.writeStringField("time", restoration.time().toString());
+                json.writeBooleanField("complete", restoration.shortfall().isEmpty());
+                json.writeStringField("shortfall", restoration.shortfall());
+                Output.writeTexts(json, "warnings", restoration.warnings());
                 json.writeEndObject();
             });
         } else {
-            output.line(
-                    place + ": cluster " + cluster + " up to slot " + restoration.slot() + ", " + restoration.time());
+            output.line(place + ": cluster " + cluster + " up to slot " + restoration.slot() + ", " + restoration.time()
+                    + ", " + layout);
+            restoration.warnings().forEach(warning -> output.line("WARNING: " + warning));
+            if (!restoration.shortfall().isEmpty()) {
+                output.line("INCOMPLETE: " + restoration.shortfall() + ". A restore needs --allow-incomplete");
+            }
             output.line(
                     "To restore that, add --to DIRECTORY --node N --members 1=HOST:PORT,… for each member of a new cluster");
         }
     }
 
     private Restoration open(Path place) throws IOException {
+        BackupKeys keys = FileBackupKeys.of(member.keys(), requireEncryption);
         if (slot != null) {
-            return Restoration.ofBackup(place, slot);
+            return keys == null ? Restoration.ofBackup(place, slot) : Restoration.ofEncryptedBackup(place, keys, slot);
+        } else if (time != null) {
+            Instant at = instant(time);
+            return keys == null ? Restoration.ofBackup(place, at) : Restoration.ofEncryptedBackup(place, keys, at);
         }
-        return time == null ? Restoration.ofBackup(place) : Restoration.ofBackup(place, instant(time));
+        return keys == null ? Restoration.ofBackup(place) : Restoration.ofEncryptedBackup(place, keys);
     }
 
     /** {@return a time as people write it, with or without a zone, seconds or the time of day} */

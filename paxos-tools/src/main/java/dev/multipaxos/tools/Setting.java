@@ -1,5 +1,6 @@
 package dev.multipaxos.tools;
 
+import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -65,6 +66,26 @@ record Setting(String value, String place, Path directory) {
             // said below
         }
         throw wrong("is no number from 1 to " + Integer.MAX_VALUE);
+    }
+
+    /** {@return two positive numbers that have a comma between them} */
+    int[] pair() {
+        String[] both = value.split("\\s*,\\s*", -1);
+        if (both.length != 2) {
+            throw wrong("is not two numbers with a comma between them, such as 3,2");
+        }
+        return new int[] {
+            new Setting(both[0], place, directory).positive(), new Setting(both[1], place, directory).positive()
+        };
+    }
+
+    /** {@return a file that exists} */
+    Path existingFile() {
+        Path file = path();
+        if (Files.notExists(file)) {
+            throw new CommandFailed(CommandFailed.USAGE, place + ": " + file + " cannot be read: it does not exist");
+        }
+        return file;
     }
 
     CommandFailed wrong(String why) {

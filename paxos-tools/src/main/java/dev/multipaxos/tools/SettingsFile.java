@@ -1,7 +1,10 @@
 package dev.multipaxos.tools;
 
 import java.io.IOException;
-import java.nio.charset.CharacterCodingException;
+import java.nio.ByteBuffer;
+import java.nio.CharBuffer;
+import java.nio.charset.Charset;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
@@ -12,14 +15,19 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
- * Reads a file of settings: lines of {@code name = value}, where {@code #} begins a comment. It is no file of {@link
- * java.util.Properties}, which would take the backslashes out of a path of Windows.
+ * Reads a file of settings: lines of {@code name = value}. A {@code #} at the start of a line or after a space begins a
+ * comment, unless it is inside a quoted value. {@link java.util.Properties} would remove the backslashes of a Windows
+ * path, and would keep comments as part of the value.
  */
 final class SettingsFile {
 
     private static final Pattern LINE = Pattern.compile("-{0,2}([\\w.-]+)\\s*[=:]\\s*(.*)");
+
+    private static final Pattern QUOTED = Pattern.compile("(?:\"([^\"]*)\"|'([^']*)'|“([^”]*)”)\\s*(?:#.*)?");
+    private static final Pattern UNCLOSED = Pattern.compile("\"[^\"]*|'[^']*|“[^”]*");
 
     private SettingsFile() {}
 
@@ -34,8 +42,9 @@ final class SettingsFile {
         Path directory = Objects.requireNonNull(file.toAbsolutePath().getParent(), "what has lines is no root");
         Map<String, Setting> settings = new HashMap<>();
         for (int i = 0; i < lines.size(); i++) {
-            String line = lines.get(i).replace("\uFEFF", "").strip();
-            if (line.isEmpty() || line.startsWith("#") || line.startsWith("!")) {
+            String line =
+                    lines.get(i).replace("\uFEFF", "").replace('\u00A0', ' ').strip();
+            if (line.isEmpty() || line.startsWith("#") || line.startsWith("!") || line.startsWith(";")) {
                 continue;
             }
             String place = file + ", line " + (i + 1);
@@ -48,7 +57,7 @@ final class SettingsFile {
                 throw wrong(place + ": there is no setting '" + parts.group(1) + "', but "
                         + String.join(", ", names.stream().sorted().toList()));
             }
-            Setting setting = new Setting(unquoted(parts.group(2)), place + ", " + name, directory);
+            Setting setting = new Setting(value(parts.group(2), place), place + ", " + name, directory);
             Setting before = setting.value().isEmpty() ? null : settings.put(name, setting);
             if (before != null) {
                 throw wrong(setting.place() + " was set before, in " + before.place() + ": remove one of the two");
@@ -58,20 +67,41 @@ final class SettingsFile {
     }
 
     private static List<String> lines(Path file) {
+        byte[] bytes;
         try {
-            return Files.readString(file).lines().toList();
-        } catch (CharacterCodingException e) {
-            throw wrong("the file of settings " + file + " is no text in UTF-8: save it as that");
+            bytes = Files.readAllBytes(file);
         } catch (IOException e) {
-            throw wrong("the settings cannot be read: " + CommandFailed.text(e));
+            throw wrong("the settings in " + file + " cannot be read: " + CommandFailed.text(e));
         }
+        // PowerShell and Notepad may save UTF-16, with a byte order mark.
+        int mark = bytes.length < 2 ? 0 : ByteBuffer.wrap(bytes).getChar();
+        Charset charset = mark == 0xFEFF || mark == 0xFFFE ? StandardCharsets.UTF_16 : StandardCharsets.UTF_8;
+        CharBuffer text = CharBuffer.allocate(bytes.length);
+        boolean isMalformed =
+                charset.newDecoder().decode(ByteBuffer.wrap(bytes), text, true).isError();
+        String decoded = text.flip().toString();
+        if (isMalformed) {
+            throw wrong(
+                    file + ", line " + (decoded + ".").lines().count() + " is no text in UTF-8: save the file as that");
+        }
+        return decoded.lines().toList();
     }
 
-    private static String unquoted(String value) {
-        boolean quoted = value.length() > 1
-                && value.charAt(0) == value.charAt(value.length() - 1)
-                && (value.charAt(0) == '"' || value.charAt(0) == '\'');
-        return quoted ? value.substring(1, value.length() - 1).strip() : value;
+    /** {@return a value without its quotes, and without the comment after it} */
+    private static String value(String written, String place) {
+        Matcher quoted = QUOTED.matcher(written);
+        if (quoted.matches()) {
+            return Stream.of(quoted.group(1), quoted.group(2), quoted.group(3))
+                    .filter(Objects::nonNull)
+                    .findFirst()
+                    .orElseThrow()
+                    .strip();
+        }
+        String value = written.replaceFirst("(^|\\s)#.*", "").strip();
+        if (UNCLOSED.matcher(value).matches()) {
+            throw wrong(place + ": the value " + value + " has no closing quote");
+        }
+        return value;
     }
 
     private static CommandFailed wrong(String message) {

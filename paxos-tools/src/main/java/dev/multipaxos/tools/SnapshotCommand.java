@@ -34,14 +34,14 @@ final class SnapshotCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException {
         Cluster cluster = connection.cluster();
-        try (Operator operator = cluster.operator()) {
-            Survey survey = Survey.of(cluster, operator);
+        return cluster.operate(operator -> {
+            Survey survey = Survey.of(operator.survey(cluster.addresses(), members::contains));
             members.forEach(survey::reached); // all that is wrong is to be known before anything is done
             for (int member : members) {
                 tell(member, take(operator, member, survey.reached(member)));
             }
-        }
-        return 0;
+            return 0;
+        });
     }
 
     private static long take(Operator operator, int member, String address) {

@@ -3,7 +3,8 @@ package dev.multipaxos.tools;
 import com.fasterxml.jackson.core.JsonGenerator;
 import dev.multipaxos.NodeHealth.Problem;
 import dev.multipaxos.NodeStatus;
-import dev.multipaxos.operator.Operator;
+import dev.multipaxos.SecurityStatus;
+import dev.multipaxos.spi.EncryptionStatus;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.Locale;
@@ -21,7 +22,7 @@ import picocli.CommandLine.Option;
         abbreviateSynopsis = true,
         description =
                 "Asks every member how it is, and says what is wrong and what to do. Exit code 0: all answer, are ready, and"
-                        + " reach each other, so that another one may be stopped.",
+                        + " reach each other.",
         footer = {"", "Example: ${ROOT-COMMAND-NAME} status --at db1:7001,db2:7001"})
 @SuppressWarnings({"UnusedVariable", "NullAway.Init"}) // picocli sets the fields
 final class StatusCommand implements Callable<Integer> {
@@ -41,10 +42,7 @@ final class StatusCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException {
         Cluster cluster = connection.cluster();
-        Survey survey;
-        try (Operator operator = cluster.operator()) {
-            survey = Survey.of(cluster, operator);
-        }
+        Survey survey = cluster.operate(operator -> Survey.of(operator.survey(cluster.addresses(), id -> true)));
         if (output.isJson()) {
             output.json(json -> write(json, survey));
         } else {
@@ -72,6 +70,9 @@ final class StatusCommand implements Callable<Integer> {
         }
         for (Problem problem : status.health().problems()) {
             output.line("   " + problem.reason() + ": " + problem);
+        }
+        if (!status.security().equals(SecurityStatus.NONE)) {
+            output.line("   " + status.security());
         }
         if (details) {
             output.line("   " + status);
@@ -138,5 +139,21 @@ final class StatusCommand implements Callable<Integer> {
         }
         json.writeEndArray();
         json.writeNumberField("version", status.membership().ownVersion());
+        if (!status.security().equals(SecurityStatus.NONE)) {
+            write(json, status.security());
+        }
+    }
+
+    private static void write(JsonGenerator json, SecurityStatus security) throws IOException {
+        Instant expiry = security.certificateExpiry();
+        if (expiry != null) {
+            json.writeStringField("certificateExpiry", expiry.toString());
+        }
+        EncryptionStatus encryption = security.encryption();
+        json.writeStringField("currentKey", encryption.currentKey());
+        json.writeNumberField("unencryptedFiles", encryption.unencryptedFiles());
+        json.writeNumberField("oldKeyFiles", encryption.oldKeyFiles());
+        Output.writeTexts(json, "neededKeys", encryption.neededKeys());
+        json.writeBooleanField("rotationFinished", encryption.isRotationFinished());
     }
 }

@@ -1,16 +1,15 @@
 package dev.multipaxos.tools;
 
 import dev.multipaxos.NodeStatus;
-import dev.multipaxos.operator.Operator;
+import dev.multipaxos.operator.ClusterSurvey;
 import dev.multipaxos.transport.netty.MemberList;
-import java.util.LinkedHashMap;
-import java.util.LinkedHashSet;
-import java.util.Map;
+import java.util.List;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,35 +30,32 @@ record Survey(MemberList list, SortedMap<Integer, Answer> answers) {
      */
     record Answer(String address, @Nullable NodeStatus status, String trouble) {}
 
-    static Survey of(Cluster cluster, Operator operator) {
-        MemberList list = cluster.members();
-        Set<String> places = new LinkedHashSet<>(list.addresses().values());
-        places.addAll(cluster.addresses());
-        Map<String, CompletableFuture<Answer>> asked = new LinkedHashMap<>();
-        for (String place : places) {
-            asked.put(
-                    place,
-                    operator.status(place)
-                            .handle((status, failure) ->
-                                    new Answer(place, status, failure == null ? "" : Cluster.trouble(place, failure))));
-        }
+    static Survey of(ClusterSurvey found) {
         SortedMap<Integer, Answer> answers = new TreeMap<>();
-        for (int member : list.members()) {
-            String own = list.addresses().get(member);
-            CompletableFuture<Answer> there = own == null ? null : asked.get(own);
-            answers.put(member, there == null ? new Answer("", null, "nobody has said where it is") : there.join());
+        for (ClusterSurvey.Entry member : found.members()) {
+            answers.put(member.id(), new Answer(member.reachedAt(), member.status(), member.failure()));
         }
-        for (CompletableFuture<Answer> each : asked.values()) {
-            Answer answer = each.join();
-            NodeStatus status = answer.status();
-            if (status != null) {
-                answers.computeIfPresent(status.node(), (node, before) -> before.status() == null ? answer : before);
-            }
-        }
-        return new Survey(list, answers);
+        return new Survey(listOf(found), answers);
     }
 
-    /** {@return whether another member may be stopped: each answers, does its work, and reaches all others} */
+    static MemberList listOf(ClusterSurvey found) {
+        return new MemberList(
+                found.members().stream().map(ClusterSurvey.Entry::id).collect(Collectors.toSet()),
+                found.members().stream()
+                        .filter(member -> !member.address().isEmpty())
+                        .collect(Collectors.toMap(ClusterSurvey.Entry::id, ClusterSurvey.Entry::address)),
+                found.leader(),
+                found.settled());
+    }
+
+    /** {@return the statuses of the members that answered} */
+    List<NodeStatus> statuses() {
+        return answers.values().stream()
+                .flatMap(answer -> Stream.ofNullable(answer.status()))
+                .toList();
+    }
+
+    /** {@return whether each member answers, does its work, and reaches all others} */
     boolean isWhole() {
         return answers.values().stream()
                 .map(Answer::status)
@@ -77,22 +73,20 @@ record Survey(MemberList list, SortedMap<Integer, Answer> answers) {
         return unreached;
     }
 
-    /** {@return where any member has answered; {@link CommandFailed} if none has} */
-    String reached() {
-        return reached(answers.entrySet().stream()
-                .filter(each -> each.getValue().status() != null)
-                .findFirst()
-                .orElseGet(() -> answers.entrySet().iterator().next())
-                .getKey());
-    }
-
-    /** {@return where a member has answered; {@link CommandFailed} if it has not, or if there is none with this id} */
-    String reached(int member) {
+    /** {@return what came of a member; {@link CommandFailed} if there is none with this id} */
+    Answer answer(int member) {
         Answer answer = answers.get(member);
         if (answer == null) {
             throw new CommandFailed(
                     CommandFailed.FAILED, "node " + member + " is no member; the members are " + list.members());
-        } else if (answer.status() == null) {
+        }
+        return answer;
+    }
+
+    /** {@return where a member has answered; {@link CommandFailed} if it has not, or if there is none with this id} */
+    String reached(int member) {
+        Answer answer = answer(member);
+        if (answer.status() == null) {
             throw new CommandFailed(
                     CommandFailed.UNAVAILABLE,
                     "member " + member + " at " + answer.address() + " does not answer: " + answer.trouble());

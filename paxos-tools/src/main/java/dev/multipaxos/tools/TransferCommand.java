@@ -1,9 +1,7 @@
 package dev.multipaxos.tools;
 
-import dev.multipaxos.operator.Operator;
 import java.io.IOException;
 import java.util.concurrent.Callable;
-import java.util.concurrent.CompletionException;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
@@ -35,30 +33,20 @@ final class TransferCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
+        if (member < 0) {
+            throw new CommandFailed(CommandFailed.USAGE, "MEMBER: " + member + " is not the id of a member");
+        }
         Cluster cluster = connection.cluster();
-        try (Operator operator = cluster.operator()) {
-            Survey survey = Survey.of(cluster, operator);
-            // A member that does not answer would be waited for in vain. Else any of them passes it on.
-            String asked = member == 0 ? survey.reached() : survey.reached(member);
-            int leader = transfer(operator, asked);
-            if (output.isJson()) {
-                output.json(json -> {
-                    json.writeStartObject();
-                    json.writeNumberField("leader", leader);
-                    json.writeEndObject();
-                });
-            } else {
-                output.line("member " + leader + " leads");
-            }
-            return 0;
+        int leader = cluster.operate(operator -> operator.transferLeadership(cluster.addresses(), member));
+        if (output.isJson()) {
+            output.json(json -> {
+                json.writeStartObject();
+                json.writeNumberField("leader", leader);
+                json.writeEndObject();
+            });
+        } else {
+            output.line("member " + leader + " leads");
         }
-    }
-
-    private int transfer(Operator operator, String asked) {
-        try {
-            return operator.transferLeadership(asked, member).join();
-        } catch (CompletionException e) {
-            throw new CommandFailed(CommandFailed.FAILED, Cluster.trouble(asked, e));
-        }
+        return 0;
     }
 }

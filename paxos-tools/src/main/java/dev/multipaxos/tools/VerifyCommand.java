@@ -2,17 +2,42 @@ package dev.multipaxos.tools;
 
 import java.io.IOException;
 import java.io.PrintWriter;
+import java.nio.file.Files;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
 
 /** {@code paxos verify}. */
 @Command(
         name = "verify",
-        description = "Checks every checksum, and says where something is not what was written; exit code 1 then.",
-        footer = {"", "Example: ${ROOT-COMMAND-NAME} verify /var/lib/paxos"})
+        description =
+                "Reads all of a storage directory, a backup file or a directory of backups, and reports what is damaged or"
+                        + " missing; exit code 1 then.",
+        footer = {
+            "",
+            "Example: ${ROOT-COMMAND-NAME} verify /var/lib/paxos",
+            "         ${ROOT-COMMAND-NAME} verify /backup/monday.paxos"
+        })
 final class VerifyCommand extends DirectoryCommand {
+
+    @Option(
+            names = "--require-encryption",
+            description = "for backups, with --keys: report files that are not encrypted")
+    private boolean requireEncryption;
 
     /** Made by picocli. */
     VerifyCommand() {}
+
+    @Override
+    public Integer call() throws IOException {
+        if (BackupVerification.isBackup(directory())) {
+            return BackupVerification.run(directory(), FileBackupKeys.of(keys(), requireEncryption), output());
+        } else if (!Files.exists(directory())) {
+            throw wrong(directory() + " is not a directory or a backup file: it does not exist");
+        } else if (requireEncryption) {
+            throw wrong("--require-encryption is for backups; 'inspect' lists the keys that a storage needs");
+        }
+        return super.call();
+    }
 
     @Override
     int run(PrintWriter out) throws IOException {

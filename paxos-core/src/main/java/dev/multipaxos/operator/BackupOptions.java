@@ -1,0 +1,48 @@
+package dev.multipaxos.operator;
+
+import org.jspecify.annotations.Nullable;
+
+/** How a backup is taken. Immutable. */
+public final class BackupOptions {
+    private final @Nullable BackupKeys keys;
+    private final boolean allowsStale;
+
+    private BackupOptions(@Nullable BackupKeys keys, boolean allowsStale) {
+        this.keys = keys;
+        this.allowsStale = allowsStale;
+    }
+
+    /** {@return options for an unencrypted backup that a quorum must confirm} */
+    public static BackupOptions defaults() {
+        return new BackupOptions(null, false);
+    }
+
+    /**
+     * Encrypts the backup with AES-256-GCM.
+     *
+     * @param with the keys
+     * @return the changed options
+     */
+    public BackupOptions withKeys(BackupKeys with) {
+        return new BackupOptions(with, allowsStale);
+    }
+
+    /**
+     * Decides what happens if no quorum confirms within the timeout that a member is up to date.
+     *
+     * @param allowed true to copy the member that has executed the most, and to mark the backup as stale; false to fail
+     * @return the changed options
+     */
+    public BackupOptions withStaleAllowed(boolean allowed) {
+        return new BackupOptions(keys, allowed);
+    }
+
+    @Nullable
+    BackupKeys keys() {
+        return keys;
+    }
+
+    boolean allowsStale() {
+        return allowsStale;
+    }
+}

@@ -1,0 +1,48 @@
+package dev.multipaxos.operator;
+
+import dev.multipaxos.wire.BackupHeader;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.nio.channels.Channels;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * How far a directory is known to reach. A log file has no end marker while it grows, so only this record reveals that
+ * the last one was cut or deleted. It is stored as a log file without parts, and so has the same checksums and
+ * authentication.
+ *
+ * @param slot the directory has held this slot durably
+ * @param completeMillis every command that was acknowledged before this time is in the slots up to there
+ */
+record BackupProgress(long slot, long completeMillis) {
+
+    /** {@return what a backup holds by itself} */
+    static BackupProgress of(BackupHeader backup) {
+        return new BackupProgress(
+                backup.slot(),
+                backup.isStale() ? backup.logTimeMillis() : Math.max(backup.logTimeMillis(), backup.writtenMillis()));
+    }
+
+    /** {@return the record in a file that was read with {@link BackupInput#readToEnd}} */
+    static BackupProgress stored(BackupHeader header) {
+        return new BackupProgress(header.slot(), header.writtenMillis());
+    }
+
+    /** Replaces the directory's record atomically. After a power failure the previous record may be back. */
+    void write(BackupDirectory directory, BackupHeader base, BackupCipher.@Nullable Key key) throws IOException {
+        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+        BackupHeader header = new BackupHeader(true, base.founding(), base.node(), slot, 0, completeMillis, List.of());
+        new BackupOutput(bytes, header, key).end();
+        Path unfinished = directory.place().resolve("PROGRESS.new");
+        try (FileChannel channel = PrivateFiles.create(unfinished)) {
+            bytes.writeTo(Channels.newOutputStream(channel));
+            channel.force(false);
+        }
+        Files.move(unfinished, directory.progress(), StandardCopyOption.ATOMIC_MOVE);
+    }
+}

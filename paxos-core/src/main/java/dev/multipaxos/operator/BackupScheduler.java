@@ -1,0 +1,127 @@
+package dev.multipaxos.operator;
+
+import dev.multipaxos.wire.BackupHeader;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Takes the backups of a directory that {@link LogCopy} keeps. Periodic backups run on a thread of their own, because
+ * one may take longer than the members keep the log. Owned by the thread of the {@code LogCopy}.
+ */
+final class BackupScheduler implements AutoCloseable {
+    private static final long RETRY_NANOS = 60_000_000_000L;
+
+    private final ClusterProbe probe;
+    private final BackupDirectory directory;
+    private final BackupOptions options;
+    private final long everyMillis;
+    private final FollowListener listener;
+    private long retryNanos = System.nanoTime(); // no periodic backup begins before this time
+    private boolean isRequested;
+    private @Nullable FutureTask<BackupHeader> running;
+    private @Nullable Thread thread; // the last one
+
+    BackupScheduler(
+            ClusterProbe probe,
+            BackupDirectory directory,
+            BackupOptions options,
+            long everyMillis,
+            FollowListener listener) {
+        this.probe = probe;
+        this.directory = directory;
+        this.options = options;
+        this.everyMillis = everyMillis;
+        this.listener = listener;
+    }
+
+    /** Makes the next backup due now. */
+    void request() {
+        isRequested = true;
+    }
+
+    /** Begins a backup if one is due. {@return the newest finished backup} */
+    BackupHeader poll(BackupHeader newest) throws IOException {
+        FutureTask<BackupHeader> task = running;
+        if (task == null
+                && (isRequested || System.currentTimeMillis() - newest.writtenMillis() >= everyMillis)
+                && System.nanoTime() - retryNanos >= 0) {
+            task = new FutureTask<>(this::copy);
+            running = task;
+            Thread started = new Thread(task, "paxos-backup");
+            started.setDaemon(true);
+            started.start();
+            thread = started;
+        } else if (task != null && task.isDone()) {
+            try {
+                return result(task);
+            } catch (SnapshotCopy.BrokenOff e) {
+                listener.event("WARNING: the periodic backup failed and is retried in a minute: " + e.getMessage());
+                retryNanos = System.nanoTime() + RETRY_NANOS;
+            }
+        }
+        return newest;
+    }
+
+    /** Waits for the running backup, or takes one. {@return its header} */
+    BackupHeader take() throws IOException {
+        FutureTask<BackupHeader> task = running;
+        return task == null ? copy() : result(task);
+    }
+
+    private BackupHeader result(FutureTask<BackupHeader> task) throws IOException {
+        running = null;
+        try {
+            BackupHeader header = task.get();
+            isRequested = false;
+            return header;
+        } catch (InterruptedException e) {
+            throw Waits.interrupted();
+        } catch (ExecutionException e) {
+            Throwable cause = e.getCause();
+            throw new SnapshotCopy.BrokenOff(String.valueOf((cause == null ? e : cause).getMessage()), e);
+        }
+    }
+
+    private BackupHeader copy() throws IOException {
+        Path unfinished = directory.place().resolve("backup.new");
+        try {
+            BackupTask.Taken taken = new BackupTask(probe, options).toFile(unfinished);
+            BackupHeader header = taken.header();
+            PrivateFiles.rename(unfinished, directory.backup(header.slot()));
+            listener.event("backup of slot " + header.slot() + " from "
+                    + taken.result().member() + ", "
+                    + Instant.ofEpochMilli(header.writtenMillis()).truncatedTo(ChronoUnit.SECONDS)
+                    + (header.isStale() ? "; WARNING: it is stale, as no quorum confirmed it" : ""));
+            return header;
+        } finally {
+            Files.deleteIfExists(unfinished);
+        }
+    }
+
+    /** Cancels the running backup, and waits for its thread. */
+    @Override
+    public void close() {
+        Thread last = thread;
+        if (last == null) {
+            return;
+        }
+        last.interrupt();
+        boolean interrupted = false;
+        while (last.isAlive()) {
+            try {
+                last.join();
+            } catch (InterruptedException e) {
+                interrupted = true;
+            }
+        }
+        if (interrupted) {
+            Thread.currentThread().interrupt();
+        }
+    }
+}

@@ -1,0 +1,176 @@
+package dev.multipaxos.operator;
+
+import dev.multipaxos.NodeStatus;
+import dev.multipaxos.PaxosException;
+import dev.multipaxos.operator.ClusterSurvey.Entry;
+import dev.multipaxos.operator.SnapshotCopy.Source;
+import dev.multipaxos.wire.BackupHeader;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.channels.Channels;
+import java.nio.channels.FileChannel;
+import java.nio.file.Path;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Takes one backup of a cluster. Owned by one thread.
+ *
+ * <ol>
+ *   <li>Every responding member with a state machine is asked to pass a read barrier, which needs a quorum.
+ *   <li>The healthiest member that has passed it takes a snapshot, which is copied.
+ *   <li>If that member fails, the backup starts over without it.
+ * </ol>
+ */
+final class BackupTask {
+
+    /** A finished backup. */
+    record Taken(BackupHeader header, BackupResult result) {}
+
+    /** The outcome of a read barrier at one member; the failure is empty if the member has passed it. */
+    private record Barrier(Entry member, long slot, String failure) {}
+
+    private final ClusterProbe probe;
+    private final BackupOptions options;
+    private final Map<Integer, String> failed = new LinkedHashMap<>(); // why the copy from a member failed
+
+    BackupTask(ClusterProbe probe, BackupOptions options) {
+        this.probe = probe;
+        this.options = options;
+    }
+
+    /** Writes a new file that only its owner can read, and makes its content durable. */
+    Taken toFile(Path file) throws IOException {
+        try (FileChannel channel = PrivateFiles.create(file)) {
+            Taken taken = write(Channels.newOutputStream(channel), channel);
+            channel.force(true);
+            return taken;
+        }
+    }
+
+    /** Writes to a stream. A stream cannot be rewound, so there is no failover after its first byte. */
+    Taken toStream(OutputStream out) throws IOException {
+        return write(out, null);
+    }
+
+    private Taken write(OutputStream out, @Nullable FileChannel file) throws IOException {
+        BackupCipher.Key key = BackupCipher.Key.current(options.keys());
+        while (true) {
+            long begunMillis = System.currentTimeMillis();
+            Barrier barrier = select();
+            Source source = new Source(
+                    barrier.member().reachedAt(),
+                    barrier.slot(),
+                    begunMillis,
+                    !barrier.failure().isEmpty());
+            SnapshotCopy copy = new SnapshotCopy(probe.requests(), source);
+            try {
+                BackupHeader header = copy.write(out, key);
+                return new Taken(
+                        header,
+                        new BackupResult(
+                                header.slot(), source.member(), source.isStale(), key == null ? "" : key.id()));
+            } catch (PaxosException.Unavailable | SnapshotCopy.BrokenOff e) {
+                if (file != null) {
+                    file.truncate(0);
+                } else if (copy.hasWritten()) {
+                    throw e;
+                }
+                failed.put(barrier.member().id(), String.valueOf(e.getMessage()));
+            }
+        }
+    }
+
+    /** {@return the member to copy; one that has failed the barrier only if stale backups are allowed} */
+    private Barrier select() throws IOException {
+        long deadline = System.nanoTime() + probe.requests().timeout().toNanos();
+        List<Barrier> barriers;
+        do {
+            barriers = passBarriers(candidates(), deadline);
+            for (Barrier barrier : barriers) {
+                if (barrier.failure().isEmpty()) {
+                    return barrier;
+                }
+            }
+            Waits.pause(MemberRequests.RETRY_MILLIS);
+        } while (System.nanoTime() - deadline < 0);
+        if (options.allowsStale()) {
+            return barriers.stream()
+                    .max(Comparator.comparingLong(Barrier::slot))
+                    .orElseThrow();
+        }
+        throw new PaxosException.Unavailable("no backup was taken: no quorum confirmed within "
+                + Waits.text(probe.requests().timeout()) + " that a member has all acknowledged commands:"
+                + barriers.stream().map(BackupTask::line).collect(Collectors.joining()) + failedCopies()
+                + "\nBring a quorum back. If that is impossible, allow a stale backup (--allow-stale), which may lack"
+                + " acknowledged commands");
+    }
+
+    private static String line(Barrier barrier) {
+        NodeStatus status = barrier.member().status();
+        return "\n  " + barrier.member().reachedAt() + ": "
+                + (status != null && status.leader() == 0 ? "it knows no leader" : barrier.failure());
+    }
+
+    private List<Entry> candidates() throws IOException {
+        List<Entry> sources;
+        try {
+            // After a failure the first member to respond may be the failed one, so the others get the whole timeout.
+            sources = probe.sources(id -> !failed.isEmpty() && !failed.containsKey(id));
+        } catch (PaxosException.Unavailable e) {
+            throw failed.isEmpty() ? e : new PaxosException.Unavailable(e.getMessage() + failedCopies());
+        }
+        List<Entry> candidates = sources.stream()
+                .filter(member -> !failed.containsKey(member.id()))
+                .toList();
+        if (candidates.isEmpty()) {
+            throw new PaxosException.Unavailable("no member could provide a backup:" + failedCopies());
+        }
+        return candidates;
+    }
+
+    private String failedCopies() {
+        return failed.values().stream().map(why -> "\n  " + why).collect(Collectors.joining());
+    }
+
+    /** {@return an outcome for each candidate, in their order} */
+    private List<Barrier> passBarriers(List<Entry> candidates, long deadline) throws IOException {
+        BlockingQueue<Barrier> arrivals = new LinkedBlockingQueue<>();
+        for (Entry member : candidates) {
+            CompletableFuture<?> unused = probe.requests()
+                    .readIndex(member.reachedAt())
+                    .handle((slot, failure) -> arrivals.add(
+                            failure == null
+                                    ? new Barrier(member, slot, "")
+                                    : unconfirmed(member, Waits.reason(member.reachedAt(), failure))));
+        }
+        Map<Integer, Barrier> outcomes = new HashMap<>();
+        long until =
+                deadline - System.nanoTime() > probe.graceNanos() ? deadline : System.nanoTime() + probe.graceNanos();
+        while (outcomes.size() < candidates.size()) {
+            Barrier barrier = Waits.poll(arrivals, until);
+            if (barrier == null) {
+                break;
+            }
+            outcomes.put(barrier.member().id(), barrier);
+            if (barrier.failure().isEmpty() && until - System.nanoTime() > probe.graceNanos()) {
+                until = System.nanoTime() + probe.graceNanos();
+            }
+        }
+        return candidates.stream()
+                .map(member -> outcomes.getOrDefault(member.id(), unconfirmed(member, "no confirmation came in time")))
+                .toList();
+    }
+
+    private static Barrier unconfirmed(Entry member, String why) {
+        return new Barrier(member, member.executedSlot(), why);
+    }
+}

@@ -1,0 +1,143 @@
+package dev.multipaxos.operator;
+
+import dev.multipaxos.operator.BackupReport.Slots;
+import dev.multipaxos.wire.BackupHeader;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** Produces one {@link BackupReport}: checks each file, then the continuity of the log between the backups. */
+final class BackupVerifier {
+    private final @Nullable BackupKeys keys;
+    private final List<BackupReport.File> files = new ArrayList<>();
+    private final List<String> problems = new ArrayList<>();
+    private final List<String> notes = new ArrayList<>();
+    private final List<FileCheck> backups = new ArrayList<>(); // the intact ones
+    private final List<FileCheck> logs = new ArrayList<>(); // those with readable slots
+    private int exposed; // unencrypted files that other users can read
+
+    BackupVerifier(@Nullable BackupKeys keys) {
+        this.keys = keys;
+    }
+
+    BackupReport verify(Path place) throws IOException {
+        if (Files.isDirectory(place)) {
+            checkDirectory(new BackupDirectory(place));
+        } else {
+            checkFile(place, true);
+        }
+        if (keys == null && files.stream().anyMatch(file -> !file.keyId().isEmpty())) {
+            notes.add("encrypted files had only their checksums checked: supply the keys (--keys) to see that they can"
+                    + " be decrypted");
+        }
+        if (exposed > 0) {
+            notes.add("unencrypted files that users other than their owner may read: " + exposed);
+        }
+        return new BackupReport(files, restorable(), problems, notes);
+    }
+
+    private void checkDirectory(BackupDirectory directory) throws IOException {
+        // This is read first, because the log of a directory in use grows meanwhile.
+        FileCheck progress = directory.checkProgress(keys);
+        for (Path file : directory.files("")) {
+            checkFile(file, false);
+        }
+        if (backups.isEmpty()) {
+            problems.add(directory.place() + " holds no intact backup");
+        }
+        if (progress != null && !progress.isIntact()) {
+            problems.add(progress.problem());
+        }
+        if (!backups.isEmpty() && (progress != null || !directory.logs().isEmpty())) {
+            checkContinuity(directory, progress);
+        }
+    }
+
+    private void checkFile(Path file, boolean isAlone) throws IOException {
+        FileCheck check = FileCheck.ofBackup(file, keys);
+        boolean isLog = check.header() == null
+                ? String.valueOf(file.getFileName()).startsWith("log-")
+                : check.requireHeader().isLog();
+        if (isLog) {
+            check = FileCheck.ofLog(file, keys);
+        }
+        String problem = check.problem();
+        if (check.isCut()) {
+            String cut = file + " ends inside a part: it is being written, or was cut";
+            if (isAlone) {
+                problem = cut;
+            } else {
+                notes.add(cut); // If slots were lost, the check of continuity reports them.
+            }
+        }
+        if (!problem.isEmpty()) {
+            problems.add(problem);
+        }
+        BackupHeader header = check.header();
+        Slots slots = header == null || check.lastSlot() == 0 ? null : new Slots(header.slot(), check.lastSlot());
+        files.add(new BackupReport.File(file, isLog, slots, header == null ? "" : header.keyId(), problem));
+        if (header != null && slots != null) {
+            (isLog ? logs : backups).add(check);
+            if (header.isStale()) {
+                notes.add(BackupPast.staleWarning(file));
+            }
+            exposed += header.keyId().isEmpty() && PrivateFiles.isReadableByOthers(file) ? 1 : 0;
+        }
+    }
+
+    private void checkContinuity(BackupDirectory directory, @Nullable FileCheck progress) throws IOException {
+        backups.sort(Comparator.comparingLong(FileCheck::lastSlot));
+        FileCheck newest = backups.get(backups.size() - 1);
+        for (List<FileCheck> checks : List.of(backups, logs)) {
+            checks.removeIf(check -> {
+                String mismatch = BackupPast.mismatch(check.file(), check.requireHeader(), newest.requireHeader());
+                return !mismatch.isEmpty() && problems.add(mismatch);
+            });
+        }
+        String unproven = BackupPast.progressProblem(directory, progress, newest.requireHeader());
+        if (!unproven.isEmpty() && !problems.contains(unproven)) {
+            problems.add(unproven);
+        } else if (progress == null) {
+            notes.add(directory.progress() + " is missing, so a cut at the very end of the log cannot be detected");
+        }
+        long expected = progress == null ? 0 : progress.lastSlot();
+        for (Path log : directory.logs()) {
+            // A file that was begun during this check is newer than what was read.
+            if (files.stream().anyMatch(file -> file.path().equals(log))) {
+                expected = Math.max(expected, BackupDirectory.slotOf(log) - 1);
+            }
+        }
+        List<Slots> ranges = restorable();
+        for (int i = 0; i < ranges.size(); i++) {
+            // The backup that begins the next range replaces its own slot. The log may not have reached it yet.
+            long end =
+                    i + 1 < ranges.size() ? Math.min(expected, ranges.get(i + 1).first() - 1) : expected;
+            if (ranges.get(i).last() < end) {
+                problems.add(
+                        directory.place() + " lacks " + new Slots(ranges.get(i).last() + 1, end));
+            }
+        }
+    }
+
+    private List<Slots> restorable() {
+        backups.sort(Comparator.comparingLong(FileCheck::lastSlot));
+        logs.sort(Comparator.comparingLong(log -> log.requireHeader().slot()));
+        List<Slots> ranges = new ArrayList<>();
+        for (FileCheck backup : backups) {
+            long first = backup.lastSlot();
+            long last = first;
+            for (FileCheck log : logs) {
+                last = log.requireHeader().slot() <= last + 1 ? Math.max(last, log.lastSlot()) : last;
+            }
+            if (!ranges.isEmpty() && ranges.get(ranges.size() - 1).last() + 1 >= first) {
+                first = ranges.remove(ranges.size() - 1).first();
+            }
+            ranges.add(new Slots(first, last));
+        }
+        return ranges;
+    }
+}

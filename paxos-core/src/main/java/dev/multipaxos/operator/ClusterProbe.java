@@ -1,0 +1,284 @@
+package dev.multipaxos.operator;
+
+import dev.multipaxos.NodeStatus;
+import dev.multipaxos.PaxosException;
+import dev.multipaxos.operator.ClusterSurvey.Entry;
+import dev.multipaxos.wire.ClientMessage.Description;
+import dev.multipaxos.wire.Contact;
+import dev.multipaxos.wire.FoundingRecordCodec;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.function.IntPredicate;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Finds the members of one cluster. A survey contacts all known addresses in parallel, then the addresses that the
+ * responses name. The probe remembers the members between surveys, so it still finds the cluster after every seed has
+ * been replaced, and it stays with the cluster that responded first. Any thread.
+ */
+final class ClusterProbe {
+    /** After the first response of a healthy member, slower members get this much more time at most. */
+    private static final long GRACE_NANOS_MAX = 500_000_000L;
+
+    /** Only members of a cluster other than the expected one have responded. */
+    static final class OtherCluster extends IOException {
+        private static final long serialVersionUID = 1;
+
+        OtherCluster(String message) {
+            super(message);
+        }
+    }
+
+    private record Response(
+            String address,
+            @Nullable Description description,
+            @Nullable NodeStatus status,
+            String failure) {}
+
+    private final MemberRequests requests;
+    private final List<String> seeds;
+    private volatile List<String> learned = List.of();
+    private volatile long cluster = MemberRequests.ANY_CLUSTER;
+    private volatile String expected = "the members that responded before";
+
+    ClusterProbe(MemberRequests requests, List<String> seeds) {
+        this.requests = requests;
+        this.seeds = seeds.stream().map(String::strip).toList();
+    }
+
+    /** Accepts only one cluster from now on, whose members were at these contacts according to the source. */
+    void expect(long id, List<Contact> contacts, String source) {
+        cluster = id;
+        learned = contacts.stream().map(Contact::address).toList();
+        expected = source;
+    }
+
+    /** {@return requests that only the members of this cluster accept} */
+    MemberRequests requests() {
+        return requests.forCluster(cluster);
+    }
+
+    long graceNanos() {
+        return Math.min(GRACE_NANOS_MAX, requests.timeout().toNanos() / 4);
+    }
+
+    /** {@return the responding members that have a state machine, the healthiest first; never empty} */
+    List<Entry> sources(IntPredicate awaited) throws IOException {
+        ClusterSurvey survey = survey(awaited, true);
+        List<Entry> sources = survey.responding().stream()
+                .filter(member -> !member.isWitness())
+                .toList();
+        if (sources.isEmpty()) {
+            throw new PaxosException.Unavailable("no member with a state machine is available:" + failures(survey));
+        }
+        return sources;
+    }
+
+    /** {@return a line for each member that sent no status} */
+    static String failures(ClusterSurvey survey) {
+        return survey.members().stream()
+                .filter(member -> member.status() == null)
+                .map(member -> "\n  " + member.reachedAt() + ": " + member.failure())
+                .collect(Collectors.joining());
+    }
+
+    /**
+     * Contacts every address once. Returns when all have responded or failed, at the latest after the timeout.
+     *
+     * @param awaited the members that get the whole timeout even after a healthy member has responded
+     * @param withStatus whether the status is requested, which needs the permission to operate
+     * @throws PaxosException.Unavailable if no node responds
+     * @throws PaxosException.InvalidConfiguration if the seeds belong to different clusters
+     */
+    ClusterSurvey survey(IntPredicate awaited, boolean withStatus) throws IOException {
+        return new Round(awaited, withStatus).run();
+    }
+
+    /** One survey. Owned by the calling thread. */
+    private final class Round {
+        private final IntPredicate awaited;
+        private final boolean withStatus;
+        private final boolean wasPinned = cluster != MemberRequests.ANY_CLUSTER;
+        private final BlockingQueue<Response> arrivals = new LinkedBlockingQueue<>();
+        private final Set<String> contacted = new LinkedHashSet<>();
+        private final Map<String, Response> responses = new LinkedHashMap<>();
+        private final List<Description> descriptions = new ArrayList<>();
+        private String foreign = ""; // the address of a node of another cluster
+
+        Round(IntPredicate awaited, boolean withStatus) {
+            this.awaited = awaited;
+            this.withStatus = withStatus;
+        }
+
+        ClusterSurvey run() throws IOException {
+            long deadline = System.nanoTime() + requests.timeout().toNanos();
+            long graceEnd = deadline;
+            contact(seeds);
+            contact(learned);
+            while (responses.size() < contacted.size()) {
+                Response response = Waits.poll(arrivals, lacksAwaited() ? deadline : graceEnd);
+                if (response == null) {
+                    break;
+                }
+                if (accept(response) && graceEnd - System.nanoTime() > graceNanos()) {
+                    graceEnd = System.nanoTime() + graceNanos();
+                }
+            }
+            if (descriptions.isEmpty()) {
+                if (!foreign.isEmpty()) {
+                    throw new OtherCluster(foreign + " is of another cluster than " + expected);
+                }
+                throw new PaxosException.Unavailable("no member has answered within " + Waits.text(requests.timeout())
+                        + ":"
+                        + contacted.stream()
+                                .map(address -> "\n  " + address + ": " + failure(address))
+                                .collect(Collectors.joining()));
+            }
+            ClusterSurvey survey = result();
+            learned = survey.members().stream()
+                    .map(Entry::address)
+                    .filter(address -> !address.isEmpty())
+                    .toList();
+            return survey;
+        }
+
+        private void contact(Collection<String> addresses) {
+            for (String address : addresses) {
+                if (contacted.add(address)) {
+                    CompletableFuture<?> unused = request(address).thenAccept(arrivals::add);
+                }
+            }
+        }
+
+        private CompletableFuture<Response> request(String address) {
+            CompletableFuture<Description> described;
+            try {
+                described = requests.describe(address);
+            } catch (IllegalArgumentException malformed) {
+                if (seeds.contains(address)) {
+                    throw new PaxosException.InvalidConfiguration(List.of(String.valueOf(malformed.getMessage())));
+                }
+                described = CompletableFuture.failedFuture(malformed);
+            }
+            return described
+                    .thenCompose(description -> withStatus
+                            ? requests.status(address)
+                                    .handle((status, failure) -> new Response(
+                                            address,
+                                            description,
+                                            status,
+                                            failure == null ? "" : Waits.reason(address, failure)))
+                            : CompletableFuture.completedFuture(
+                                    new Response(address, description, null, "the status was not requested")))
+                    .exceptionally(failure -> new Response(address, null, null, Waits.reason(address, failure)));
+        }
+
+        /** Records a response. {@return whether it comes from a healthy member with a state machine} */
+        private boolean accept(Response response) {
+            String address = response.address();
+            Description description = response.description();
+            if (description != null && !isOfThisCluster(address, description)) {
+                foreign = address;
+                responses.put(address, new Response(address, null, null, "it belongs to another cluster"));
+                return false;
+            }
+            responses.put(address, response);
+            if (description == null) {
+                return false;
+            }
+            descriptions.add(description);
+            contact(description.addresses().values());
+            NodeStatus status = response.status();
+            return description.leader() != 0
+                    && description.members().contains(description.node())
+                    && !isWitness(description.node())
+                    && (!withStatus || (status != null && status.health().isReady()));
+        }
+
+        private boolean isOfThisCluster(String address, Description description) {
+            long id = FoundingRecordCodec.clusterId(description.foundingRecord());
+            if (cluster == MemberRequests.ANY_CLUSTER) {
+                cluster = id;
+                expected = address;
+            } else if (id != cluster && !wasPinned && seeds.contains(address)) {
+                throw new PaxosException.InvalidConfiguration(List.of(
+                        expected + " and " + address + " belong to different clusters: name the members of one"));
+            }
+            return id == cluster;
+        }
+
+        private boolean lacksAwaited() {
+            return descriptions.isEmpty()
+                    || newest().members().stream().anyMatch(id -> awaited.test(id) && responseOf(id) == null);
+        }
+
+        /** A joining, removed or isolated node may know an old membership. */
+        private Description newest() {
+            return descriptions.stream()
+                    .max(Comparator.comparingLong(Description::version)
+                            .thenComparing(description -> description.isSettled())
+                            .thenComparing(description -> description.leader() == description.node())
+                            .thenComparing(description -> description.leader() != 0))
+                    .orElseThrow();
+        }
+
+        private ClusterSurvey result() {
+            Description newest = newest();
+            List<Entry> members = new ArrayList<>();
+            for (int id : newest.members()) {
+                String address = newest.addresses().getOrDefault(id, "");
+                Response response = responseOf(id);
+                members.add(
+                        response == null
+                                ? new Entry(id, address, address, isWitness(id), null, failure(address))
+                                : new Entry(
+                                        id,
+                                        address,
+                                        response.address(),
+                                        isWitness(id),
+                                        response.status(),
+                                        response.failure()));
+            }
+            return new ClusterSurvey(members, newest.leader(), newest.isSettled());
+        }
+
+        /** {@return the best response of a node: one with a status, and then one from the node's own address} */
+        private @Nullable Response responseOf(int id) {
+            String own = newest().addresses().getOrDefault(id, "");
+            return responses.values().stream()
+                    .filter(response -> response.description() != null
+                            && response.description().node() == id)
+                    .max(Comparator.comparing((Response response) -> response.status() != null)
+                            .thenComparing(response -> response.address().equals(own)))
+                    .orElse(null);
+        }
+
+        private boolean isWitness(int id) {
+            return descriptions.stream()
+                    .flatMap(description -> description.contacts().stream())
+                    .anyMatch(contact -> contact.node() == id && contact.kind() == Contact.Kind.WITNESS);
+        }
+
+        private String failure(String address) {
+            Response response = responses.get(address);
+            if (response == null) {
+                return address.isEmpty() ? "its address is not known" : "no answer came in time";
+            }
+            return response.description() == null
+                    ? response.failure()
+                    : "node " + Objects.requireNonNull(response.description()).node() + " answers at this address";
+        }
+    }
+}

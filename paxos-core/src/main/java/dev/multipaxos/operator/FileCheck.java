@@ -1,0 +1,87 @@
+package dev.multipaxos.operator;
+
+import dev.multipaxos.wire.BackupHeader;
+import dev.multipaxos.wire.SnapshotCodec;
+import java.io.EOFException;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The result of reading one file of a backup completely. Without keys, an encrypted file has its checksums checked, but
+ * is not authenticated.
+ *
+ * @param file the file
+ * @param header its header; null if that cannot be read
+ * @param lastSlot the slot of a backup, or the last readable slot of a log; 0 if there is none
+ * @param problem what is wrong, with the name of the file; empty if the file is intact
+ * @param isCut whether a log ends inside a part, as it does while the part is being written or after a crash
+ */
+record FileCheck(Path file, @Nullable BackupHeader header, long lastSlot, String problem, boolean isCut) {
+
+    boolean isIntact() {
+        return problem.isEmpty();
+    }
+
+    BackupHeader requireHeader() {
+        return Objects.requireNonNull(header);
+    }
+
+    static FileCheck ofBackup(Path file, @Nullable BackupKeys keys) throws IOException {
+        BackupHeader header = null;
+        try (BackupInput in = BackupInput.open(file)) {
+            header = in.header();
+            if (header.isLog()) {
+                throw new IOException(
+                        file + " holds a part of the log only: name the directory with the backup before it");
+            }
+            in.unlock(keys);
+            if (in.isReadable() && SnapshotCodec.readHeader(in.content()).slot() != header.slot()) {
+                throw new IOException(file + " is damaged: its snapshot is not that of slot " + header.slot());
+            }
+            in.readToEnd();
+            return new FileCheck(file, header, header.slot(), "", false);
+        } catch (IOException e) {
+            return new FileCheck(file, header, 0, describe(file, e), false);
+        }
+    }
+
+    static FileCheck ofProgress(Path file, @Nullable BackupKeys keys) throws IOException {
+        try (BackupInput in = BackupInput.open(file)) {
+            in.unlock(keys);
+            in.readToEnd();
+            return new FileCheck(file, in.header(), in.header().slot(), "", false);
+        } catch (IOException e) {
+            return new FileCheck(file, null, 0, describe(file, e), false);
+        }
+    }
+
+    static FileCheck ofLog(Path file, @Nullable BackupKeys keys) throws IOException {
+        BackupHeader header = null;
+        long last = 0;
+        try (BackupInput in = BackupInput.open(file)) {
+            header = in.header();
+            in.unlock(keys);
+            while (in.nextOfLog() != null) {
+                last = in.lastSlot();
+            }
+            return new FileCheck(file, header, last, "", false);
+        } catch (EOFException e) {
+            return new FileCheck(file, header, last, "", true);
+        } catch (IOException e) {
+            return new FileCheck(file, header, last, describe(file, e), false);
+        }
+    }
+
+    /** {@return a failure to read a file, with the file's name; an interrupt is no fault of the file, and is thrown} */
+    static String describe(Path file, IOException failure) throws IOException {
+        if (Thread.currentThread().isInterrupted()) {
+            throw failure;
+        }
+        String message = String.valueOf(failure.getMessage());
+        return message.startsWith(file + " ") || message.startsWith(file + ": ")
+                ? message
+                : file + " cannot be read: " + failure;
+    }
+}

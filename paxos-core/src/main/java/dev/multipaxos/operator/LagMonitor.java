@@ -1,0 +1,144 @@
+package dev.multipaxos.operator;
+
+import java.time.Duration;
+import java.util.function.LongSupplier;
+
+/**
+ * Measures how far a {@link LogCopy} lags, and reports stalls. A member that sends nothing may be idle or may be stuck,
+ * so the copy is up to date only when it reaches a slot that a quorum has confirmed. Owned by the thread of the copy.
+ */
+final class LagMonitor {
+    private static final long STATUS_NANOS = 1_000_000_000L;
+    private static final long REMINDER_NANOS = 60_000_000_000L;
+    /** An idle cluster confirms once a second, so a shorter timeout would report stalls that are none. */
+    private static final long STALL_NANOS_MIN = 3_000_000_000L;
+
+    private static final long NO_TARGET = -1;
+
+    private final LongSupplier nanoTime;
+    private final LongSupplier currentMillis;
+    private final long stallNanos;
+    private final FollowListener listener;
+    private final long recordedSlot; // the directory held this slot once, but damage may have taken it
+    private long copiedSlot;
+    private long clusterSlot;
+    private long completeMillis; // everything acknowledged before this time is copied
+    private long targetSlot = NO_TARGET; // confirmed, but not copied yet
+    private long targetMillis;
+    private long progressNanos;
+    private long completeNanos;
+    private long statusNanos;
+    private long reminderNanos;
+    private boolean isStalled;
+    private String failure = "";
+
+    LagMonitor(
+            LongSupplier nanoTime,
+            LongSupplier currentMillis,
+            Duration timeout,
+            FollowListener listener,
+            BackupProgress start,
+            long copiedSlot) {
+        this.nanoTime = nanoTime;
+        this.currentMillis = currentMillis;
+        this.stallNanos = Math.max(STALL_NANOS_MIN, timeout.toNanos());
+        this.listener = listener;
+        this.copiedSlot = copiedSlot;
+        this.recordedSlot = start.slot();
+        this.clusterSlot = start.slot();
+        this.completeMillis = start.completeMillis();
+        this.progressNanos = nanoTime.getAsLong();
+        this.completeNanos = progressNanos;
+        this.statusNanos = progressNanos;
+    }
+
+    BackupProgress progress() {
+        return new BackupProgress(Math.max(recordedSlot, copiedSlot), completeMillis);
+    }
+
+    /** {@return when the copy last advanced or was confirmed to be up to date} */
+    long progressNanos() {
+        return progressNanos;
+    }
+
+    /** {@return when the copy last reached a confirmed slot} */
+    long completeNanos() {
+        return completeNanos;
+    }
+
+    boolean isStalled() {
+        return isStalled;
+    }
+
+    /** {@return whether the copy has yet to reach the last confirmed slot} */
+    boolean hasTarget() {
+        return targetSlot != NO_TARGET;
+    }
+
+    /** A quorum has confirmed that the slot includes every command acknowledged before the time. */
+    void confirmed(long slot, long beforeMillis) {
+        targetSlot = slot;
+        targetMillis = beforeMillis;
+        chosen(slot);
+        checkTarget();
+    }
+
+    void chosen(long slot) {
+        clusterSlot = Math.max(clusterSlot, slot);
+    }
+
+    /** The directory durably holds the slot. */
+    void copied(long slot) {
+        copiedSlot = Math.max(copiedSlot, slot);
+        chosen(slot);
+        advanced();
+        checkTarget();
+    }
+
+    void failed(String why) {
+        failure = why;
+    }
+
+    private void checkTarget() {
+        if (hasTarget() && copiedSlot >= targetSlot) {
+            targetSlot = NO_TARGET;
+            completeMillis = Math.max(completeMillis, targetMillis);
+            advanced();
+            completeNanos = progressNanos;
+        }
+    }
+
+    private void advanced() {
+        progressNanos = nanoTime.getAsLong();
+        failure = "";
+    }
+
+    /** {@return why the copy does not advance} */
+    String obstacle() {
+        if (!failure.isEmpty()) {
+            return failure;
+        }
+        return hasTarget()
+                ? "slot " + targetSlot + " is chosen, but the member sends nothing after slot " + copiedSlot
+                : "no quorum confirms that slot " + copiedSlot + " is the last one";
+    }
+
+    /** Tells the listener whatever is due. */
+    void report() {
+        long now = nanoTime.getAsLong();
+        boolean wasStalled = isStalled;
+        isStalled = now - progressNanos > stallNanos;
+        if (isStalled && (!wasStalled || now - reminderNanos >= REMINDER_NANOS)) {
+            reminderNanos = now;
+            listener.event("WARNING: the copy has stalled at slot " + copiedSlot + " for "
+                    + Duration.ofNanos(now - progressNanos).toSeconds() + " s, and keeps trying: " + obstacle());
+        } else if (wasStalled && !isStalled) {
+            listener.event("the copy has resumed, and is at slot " + copiedSlot);
+        }
+        if (isStalled != wasStalled || now - statusNanos >= STATUS_NANOS) {
+            statusNanos = now;
+            Duration lag = Duration.ofMillis(Math.max(0, currentMillis.getAsLong() - completeMillis));
+            listener.status(new FollowStatus(copiedSlot, clusterSlot, lag, isStalled ? obstacle() : ""));
+        }
+    }
+}

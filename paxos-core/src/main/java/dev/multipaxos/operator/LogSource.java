@@ -1,0 +1,129 @@
+package dev.multipaxos.operator;
+
+import dev.multipaxos.PaxosException;
+import dev.multipaxos.operator.ClusterSurvey.Entry;
+import dev.multipaxos.wire.ClientMessage.Operate;
+import dev.multipaxos.wire.ClientMessage.Operated;
+import dev.multipaxos.wire.ClientMessage.Status;
+import dev.multipaxos.wire.ClientMessage.Task;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The member from which a {@link LogCopy} reads. It is replaced when it fails, when it stops advancing, and when it
+ * cannot keep up with the cluster. Owned by the thread of the copy.
+ */
+final class LogSource {
+    private static final int PART_BYTES = 1 << 20;
+    private static final long BARRIER_NANOS = 1_000_000_000L;
+    /** A member that delivers neither slots nor a confirmation for this long is replaced. */
+    private static final long SILENCE_NANOS = 3_000_000_000L;
+    /** A member that delivers slots, but does not catch up for this long, is replaced too. */
+    private static final long LAGGING_NANOS = 30_000_000_000L;
+
+    private final ClusterProbe probe;
+    private final LagMonitor lag;
+    private final FollowListener listener;
+    private final List<Integer> abandoned = new ArrayList<>(); // the most recently abandoned member is last
+    private @Nullable Entry member;
+    private String announced = "";
+    private long selectedNanos;
+    private @Nullable CompletableFuture<Long> barrier;
+    private long barrierMillis;
+    private long barrierNanos = System.nanoTime() - BARRIER_NANOS;
+
+    LogSource(ClusterProbe probe, LagMonitor lag, FollowListener listener) {
+        this.probe = probe;
+        this.lag = lag;
+        this.listener = listener;
+    }
+
+    /** {@return the address of the member; the healthiest one is selected if there is none} */
+    String address() throws IOException {
+        Entry current = member;
+        if (current == null) {
+            current = probe.sources(id -> false).stream()
+                    .min(Comparator.comparingInt(candidate -> abandoned.indexOf(candidate.id())))
+                    .orElseThrow();
+            select(current);
+        }
+        return current.reachedAt();
+    }
+
+    private void select(Entry next) {
+        member = next;
+        barrier = null;
+        selectedNanos = System.nanoTime();
+        if (!next.reachedAt().equals(announced)) {
+            // A stall is reported by the monitor, not by a line for each member that is tried.
+            if (announced.isEmpty() || !lag.isStalled()) {
+                listener.event("copying the log from " + next.reachedAt()
+                        + (announced.isEmpty() ? "" : " instead of " + announced + ": " + lag.obstacle()));
+            }
+            announced = next.reachedAt();
+        }
+    }
+
+    /** Gives up the member. All other members are tried before it is selected again. */
+    void abandon() {
+        if (member != null) {
+            abandoned.remove((Integer) member.id());
+            abandoned.add(member.id());
+            member = null;
+        }
+    }
+
+    /** {@return the member's response to a request for the log from this slot on} */
+    Operated read(long slot) throws IOException {
+        return read(address(), slot);
+    }
+
+    private Operated read(String from, long slot) throws IOException {
+        return Waits.await(probe.requests().send(from, new Operate(1, Task.LOG, 0, slot, 0, 0, 0, PART_BYTES)));
+    }
+
+    /** Collects or requests the confirmation of a quorum, without waiting, and abandons a member that is stuck. */
+    void check() throws IOException {
+        String from = address();
+        long now = System.nanoTime();
+        CompletableFuture<Long> pending = barrier;
+        if (pending != null && pending.isDone()) {
+            barrier = null;
+            try {
+                lag.confirmed(Waits.await(pending), barrierMillis);
+            } catch (PaxosException.Unavailable e) {
+                lag.failed(String.valueOf(e.getMessage()));
+            }
+        } else if (pending == null && !lag.hasTarget() && now - barrierNanos >= BARRIER_NANOS) {
+            barrierNanos = now;
+            barrierMillis = System.currentTimeMillis();
+            barrier = probe.requests().readIndex(from);
+        }
+        long tenure = now - selectedNanos;
+        if (Math.min(tenure, now - lag.progressNanos()) > SILENCE_NANOS
+                || Math.min(tenure, now - lag.completeNanos()) > LAGGING_NANOS) {
+            abandon();
+        }
+    }
+
+    /** Switches to a member that still has the slot. {@return whether there is one} */
+    boolean findHolder(long slot) throws IOException {
+        for (Entry other : probe.sources(id -> true)) {
+            try {
+                Operated response = read(other.reachedAt(), slot);
+                if (response.status() == Status.OK && response.body().length() > 0) {
+                    lag.failed("only other members still have slot " + slot);
+                    select(other);
+                    return true;
+                }
+            } catch (PaxosException.Unavailable e) {
+                listener.event(String.valueOf(e.getMessage()));
+            }
+        }
+        return false;
+    }
+}

@@ -1,0 +1,163 @@
+package dev.multipaxos.operator;
+
+import dev.multipaxos.NodeStatus;
+import dev.multipaxos.PaxosException;
+import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.runtime.calls.StatusText;
+import dev.multipaxos.spi.Transport;
+import dev.multipaxos.wire.ClientCodec;
+import dev.multipaxos.wire.ClientMessage;
+import dev.multipaxos.wire.ClientMessage.Describe;
+import dev.multipaxos.wire.ClientMessage.Description;
+import dev.multipaxos.wire.ClientMessage.Operate;
+import dev.multipaxos.wire.ClientMessage.Operated;
+import dev.multipaxos.wire.ClientMessage.Query;
+import dev.multipaxos.wire.ClientMessage.QueryResult;
+import dev.multipaxos.wire.ClientMessage.Status;
+import dev.multipaxos.wire.ClientMessage.Task;
+import dev.multipaxos.wire.Hello;
+import dev.multipaxos.wire.HelloCodec;
+import dev.multipaxos.wire.PeerText;
+import dev.multipaxos.wire.ReadTerms;
+import dev.multipaxos.wire.WireException;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+
+/**
+ * Sends requests to single members, each on a connection of its own. Futures fail with {@link
+ * PaxosException.Unavailable}, whose message begins with the member's address. Any thread.
+ *
+ * @param transport reaches the members
+ * @param group the members' group
+ * @param cluster members of another cluster refuse the requests; or {@link #ANY_CLUSTER}
+ * @param timeout how long to wait for a response
+ * @param snapshotTimeout how long to wait for a member that responds, but makes no progress with a snapshot
+ */
+record MemberRequests(Transport transport, int group, long cluster, Duration timeout, Duration snapshotTimeout) {
+    static final long ANY_CLUSTER = 0;
+    static final long RETRY_MILLIS = 100;
+
+    private static final Executor LATER = CompletableFuture.delayedExecutor(RETRY_MILLIS, TimeUnit.MILLISECONDS);
+
+    MemberRequests forCluster(long id) {
+        return new MemberRequests(transport, group, id, timeout, snapshotTimeout);
+    }
+
+    /** {@return who a member is, and what it knows of the others} */
+    CompletableFuture<Description> describe(String member) {
+        return send(member, new Describe(1), Description.class);
+    }
+
+    CompletableFuture<NodeStatus> status(String member) {
+        return require(member, new Operate(Task.STATUS, 0, 0))
+                .thenApply(response -> StatusText.read(response.body().toUtf8()));
+    }
+
+    /**
+     * Has a member pass a linearizable read barrier, which needs a quorum.
+     *
+     * @return a slot that the member has executed, and that includes every command acknowledged before this call
+     */
+    CompletableFuture<Long> readIndex(String member) {
+        return require(member, new Operate(Task.READ_INDEX, 0, 0))
+                .thenCompose(response -> response.body().length() == 0
+                        ? CompletableFuture.completedFuture(response.slot())
+                        : readIndexByQuery(member));
+    }
+
+    /**
+     * A member of an earlier version has responded with its status. It passes the same barrier for an empty
+     * linearizable query, and does so before the authorizer or the state machine can reject the query.
+     */
+    private CompletableFuture<Long> readIndexByQuery(String member) {
+        return send(member, new Query(1, ReadTerms.Guarantee.LINEARIZABLE, Bytes.EMPTY), ClientMessage.class)
+                .thenCompose(response -> {
+                    if (response instanceof QueryResult result
+                            && (result.status() == Status.OK || result.status() == Status.QUERY_FAILED)) {
+                        return status(member).thenApply(status -> status.log().executedSlot());
+                    }
+                    throw new PaxosException.Unavailable(member + ": no leader confirmed a read");
+                });
+    }
+
+    /** {@return a snapshot that reaches the slot; the member takes one if it has none} */
+    CompletableFuture<Operated> snapshot(String member, long slot) {
+        return snapshot(member, slot, 0, System.nanoTime());
+    }
+
+    private CompletableFuture<Operated> snapshot(String member, long slot, long progress, long progressNanos) {
+        return send(member, new Operate(Task.SNAPSHOT, 0, slot)).thenCompose(response -> {
+            if (response.status() == Status.OK) {
+                return CompletableFuture.completedFuture(response);
+            } else if (response.status() != Status.UNKNOWN && response.status() != Status.OVERLOADED) {
+                throw refusal(member, response);
+            }
+            boolean isUnreported = response.status() == Status.UNKNOWN && response.bytes() == 0; // an earlier version
+            long since = isUnreported || response.bytes() > progress ? System.nanoTime() : progressNanos;
+            if (System.nanoTime() - since > snapshotTimeout.toNanos()) {
+                throw new PaxosException.Unavailable(member + ": the snapshot has made no progress for "
+                        + Waits.text(snapshotTimeout) + ". Check the member's log, or allow a longer timeout");
+            }
+            return CompletableFuture.runAsync(() -> {}, LATER)
+                    .thenCompose(waited -> snapshot(member, slot, Math.max(progress, response.bytes()), since));
+        });
+    }
+
+    /** {@return the response, which fails unless its status is OK} */
+    CompletableFuture<Operated> require(String member, Operate request) {
+        return send(member, request).thenApply(response -> {
+            if (response.status() != Status.OK) {
+                throw refusal(member, response);
+            }
+            return response;
+        });
+    }
+
+    /** {@return the response, whatever its status} */
+    CompletableFuture<Operated> send(String member, Operate request) {
+        return send(member, request, Operated.class);
+    }
+
+    private <T extends ClientMessage> CompletableFuture<T> send(String member, ClientMessage request, Class<T> type) {
+        Bytes hello = HelloCodec.encode(new Hello.Client(Hello.PROTOCOL_VERSION, cluster, group));
+        CompletableFuture<T> future = new CompletableFuture<>();
+        transport.ask(member.strip(), hello, ClientCodec.head(request), new Transport.Answer() {
+            @Override
+            public void answered(Bytes frame) {
+                try {
+                    ClientMessage response = ClientCodec.decode(frame);
+                    if (type.isInstance(response)) {
+                        future.complete(type.cast(response));
+                    } else {
+                        failed(member + ": it sent an unexpected response");
+                    }
+                } catch (WireException e) {
+                    failed(member + ": its response cannot be read: " + e.getMessage());
+                }
+            }
+
+            @Override
+            public void failed(String why) {
+                future.completeExceptionally(new PaxosException.Unavailable(why));
+            }
+        });
+        return future.orTimeout(timeout.toNanos(), TimeUnit.NANOSECONDS)
+                .exceptionallyCompose(failure -> CompletableFuture.failedFuture(
+                        failure instanceof TimeoutException
+                                ? new PaxosException.Unavailable(
+                                        member + ": no answer came within " + Waits.text(timeout))
+                                : failure));
+    }
+
+    static PaxosException refusal(String member, Operated response) {
+        return new PaxosException.Unavailable(member + ": " + reason(response));
+    }
+
+    /** {@return the member's explanation of a response that is not OK, safe to print} */
+    static String reason(Operated response) {
+        return PeerText.oneLine(response.body().toUtf8());
+    }
+}

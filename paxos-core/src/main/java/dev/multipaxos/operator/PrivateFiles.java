@@ -1,0 +1,76 @@
+package dev.multipaxos.operator;
+
+import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.FileAttribute;
+import java.nio.file.attribute.PosixFilePermission;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.Objects;
+import java.util.Set;
+
+/** Creates files and directories that only their owner can access, on file systems with POSIX permissions. */
+final class PrivateFiles {
+
+    private PrivateFiles() {}
+
+    /** Creates a directory unless it exists. Missing parents get the usual permissions. */
+    static Path createDirectory(Path directory) throws IOException {
+        if (!Files.isDirectory(directory)) {
+            Files.createDirectories(parent(directory));
+            Files.createDirectories(directory, mode(directory, "rwx------"));
+            syncParent(directory);
+        }
+        return directory;
+    }
+
+    /** Creates a file for writing. An existing file is deleted first, because it would keep its permissions. */
+    static FileChannel create(Path file) throws IOException {
+        Files.deleteIfExists(file);
+        return FileChannel.open(
+                file, Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE), mode(file, "rw-------"));
+    }
+
+    /** Renames a file atomically and durably. */
+    static void rename(Path from, Path to) throws IOException {
+        Files.move(from, to, StandardCopyOption.ATOMIC_MOVE);
+        syncParent(to);
+    }
+
+    /** Makes the name of a file durable. Other systems than POSIX ones cannot open a directory. */
+    static void syncParent(Path file) throws IOException {
+        if (isPosix(file) && Files.isReadable(parent(file))) {
+            try (FileChannel directory = FileChannel.open(parent(file), StandardOpenOption.READ)) {
+                directory.force(true);
+            }
+        }
+    }
+
+    static boolean isReadableByOthers(Path file) throws IOException {
+        if (!isPosix(file)) {
+            return false;
+        }
+        Set<PosixFilePermission> permissions = Files.getPosixFilePermissions(file);
+        return permissions.contains(PosixFilePermission.GROUP_READ)
+                || permissions.contains(PosixFilePermission.OTHERS_READ);
+    }
+
+    private static Path parent(Path file) {
+        return Objects.requireNonNull(file.toAbsolutePath().getParent(), "a root has no parent");
+    }
+
+    private static boolean isPosix(Path file) {
+        return file.getFileSystem().supportedFileAttributeViews().contains("posix");
+    }
+
+    private static FileAttribute<?>[] mode(Path file, String permissions) {
+        return isPosix(file)
+                ? new FileAttribute<?>[] {
+                    PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString(permissions))
+                }
+                : new FileAttribute<?>[0];
+    }
+}

@@ -1,0 +1,50 @@
+package dev.multipaxos.operator;
+
+import dev.multipaxos.Member;
+import dev.multipaxos.Membership;
+import dev.multipaxos.core.Configuration;
+import dev.multipaxos.core.Quorums;
+import dev.multipaxos.core.Record;
+import dev.multipaxos.core.Register;
+import dev.multipaxos.core.Voter;
+import dev.multipaxos.wire.FoundingRecord;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** Follows the membership of the old cluster through the restored slots. */
+final class RestoredMembership implements Past.Visitor {
+    private final FoundingRecord founding;
+    private Register register;
+
+    /** Begins with the register of a snapshot; null stands for the founders. */
+    RestoredMembership(FoundingRecord founding, @Nullable Register snapshot) {
+        this.founding = founding;
+        this.register = snapshot != null
+                ? snapshot
+                : Register.founded(new Configuration(
+                        new Quorums(founding.voters(), founding.phase1(), founding.phase2()),
+                        founding.members().stream()
+                                .map(founder -> new Voter(founder.node(), 0, founder.zone()))
+                                .toList()));
+    }
+
+    @Override
+    public boolean chosen(Record.Chosen slot) {
+        register = register.after(slot.slot(), slot.value());
+        return true;
+    }
+
+    /** {@return the members with their zones and quorums, and with empty addresses} */
+    Membership membership() {
+        Configuration configuration = register.members();
+        List<Member> members = configuration.voters().stream()
+                .map(voter -> new Member(voter.node(), "", voter.zone()))
+                .toList();
+        Quorums quorums = configuration.quorums();
+        // An application that names the sizes of a majority founds with another record than one that names none.
+        boolean wasNamed = register.version() == 0 && founding.quorumSystem().equals("flexible");
+        return wasNamed || !quorums.equals(Quorums.majority(quorums.voters()))
+                ? Membership.of(members).withQuorums(quorums.phase1(), quorums.phase2())
+                : Membership.of(members);
+    }
+}

@@ -1,0 +1,66 @@
+package dev.multipaxos.operator;
+
+import dev.multipaxos.PaxosException;
+import java.io.IOException;
+import java.io.InterruptedIOException;
+import java.time.Duration;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/** Blocking waits. An interrupt ends each with an {@link InterruptedIOException} and leaves the flag set. */
+final class Waits {
+
+    private Waits() {}
+
+    /** {@return the result; a {@link PaxosException} is rethrown as it is} */
+    static <T> T await(CompletableFuture<T> response) throws IOException {
+        try {
+            return response.get();
+        } catch (InterruptedException e) {
+            throw interrupted();
+        } catch (ExecutionException e) {
+            if (e.getCause() instanceof PaxosException cause) {
+                throw cause;
+            }
+            throw new IOException(e.getCause());
+        }
+    }
+
+    /** {@return the next element; null if none arrives before the deadline} */
+    static <T> @Nullable T poll(BlockingQueue<T> queue, long deadlineNanos) throws IOException {
+        try {
+            return queue.poll(deadlineNanos - System.nanoTime(), TimeUnit.NANOSECONDS);
+        } catch (InterruptedException e) {
+            throw interrupted();
+        }
+    }
+
+    static void pause(long millis) throws IOException {
+        try {
+            Thread.sleep(millis);
+        } catch (InterruptedException e) {
+            throw interrupted();
+        }
+    }
+
+    static IOException interrupted() {
+        Thread.currentThread().interrupt();
+        return new InterruptedIOException("interrupted");
+    }
+
+    /** {@return the message of a failed request, without the member's address at its start} */
+    static String reason(String member, Throwable failure) {
+        Throwable cause =
+                failure instanceof CompletionException && failure.getCause() != null ? failure.getCause() : failure;
+        String message = String.valueOf(cause.getMessage());
+        return message.startsWith(member + ": ") ? message.substring(member.length() + 2) : message;
+    }
+
+    static String text(Duration time) {
+        return time.toMillis() % 1_000 == 0 ? time.toSeconds() + " s" : time.toMillis() + " ms";
+    }
+}

@@ -1,0 +1,88 @@
+package dev.multipaxos.tools;
+
+import com.fasterxml.jackson.core.JsonGenerator;
+import dev.multipaxos.operator.BackupKeys;
+import dev.multipaxos.operator.BackupReport;
+import dev.multipaxos.operator.BackupReport.Slots;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** The part of {@code paxos verify} that checks backups. */
+final class BackupVerification {
+
+    private BackupVerification() {}
+
+    /** {@return whether the path is a file, or a directory with backups that is not the directory of a storage} */
+    static boolean isBackup(Path path) throws IOException {
+        if (!Files.isDirectory(path)) {
+            return Files.exists(path);
+        } else if (Files.exists(path.resolve("IDENTITY")) || Files.exists(path.resolve("MANIFEST"))) {
+            return false;
+        }
+        try (Stream<Path> files = Files.list(path)) {
+            return files.map(file -> file.getFileName().toString())
+                    .anyMatch(name -> name.endsWith(".paxos") || name.equals("PROGRESS"));
+        }
+    }
+
+    /** Verifies a backup and prints the result. {@return the exit code} */
+    static int run(Path backup, @Nullable BackupKeys keys, Output output) throws IOException {
+        BackupReport report = BackupReport.verify(backup, keys);
+        if (output.isJson()) {
+            output.json(json -> write(json, report));
+        } else {
+            for (BackupReport.File file : report.files()) {
+                if (file.problem().isEmpty()) {
+                    output.line(file.path() + ": intact, " + (file.isLog() ? "log of " : "backup of ")
+                            + (file.slots() == null ? "no slots" : file.slots())
+                            + (file.keyId().isEmpty() ? "" : ", encrypted with key '" + file.keyId() + "'"));
+                }
+            }
+            report.problems().forEach(output::line);
+            report.notes().forEach(note -> output.line("note: " + note));
+            String slots = report.restorable().stream().map(Slots::toString).collect(Collectors.joining(", "));
+            output.line((report.isIntact() ? "whole: " : "DAMAGED: ")
+                    + report.files().size() + (report.files().size() == 1 ? " file; " : " files; ")
+                    + (slots.isEmpty() ? "nothing" : slots) + " can be restored");
+        }
+        return report.isIntact() ? 0 : CommandFailed.FAILED;
+    }
+
+    private static void write(JsonGenerator json, BackupReport report) throws IOException {
+        json.writeStartObject();
+        json.writeBooleanField("whole", report.isIntact());
+        json.writeArrayFieldStart("files");
+        for (BackupReport.File file : report.files()) {
+            json.writeStartObject();
+            json.writeStringField("file", file.path().toString());
+            json.writeStringField("kind", file.isLog() ? "log" : "backup");
+            Slots slots = file.slots();
+            if (slots != null) {
+                write(json, slots);
+            }
+            json.writeStringField("key", file.keyId());
+            json.writeStringField("problem", file.problem());
+            json.writeEndObject();
+        }
+        json.writeEndArray();
+        json.writeArrayFieldStart("restorable");
+        for (Slots slots : report.restorable()) {
+            json.writeStartObject();
+            write(json, slots);
+            json.writeEndObject();
+        }
+        json.writeEndArray();
+        Output.writeTexts(json, "problems", report.problems());
+        Output.writeTexts(json, "notes", report.notes());
+        json.writeEndObject();
+    }
+
+    private static void write(JsonGenerator json, Slots slots) throws IOException {
+        json.writeNumberField("firstSlot", slots.first());
+        json.writeNumberField("lastSlot", slots.last());
+    }
+}

@@ -1,0 +1,34 @@
+package dev.multipaxos.tools;
+
+import dev.multipaxos.operator.BackupKeys;
+import dev.multipaxos.storage.StorageKeys;
+import java.io.IOException;
+import javax.crypto.SecretKey;
+import org.jspecify.annotations.Nullable;
+
+/** Uses the key file of the members' storage for backups. */
+record FileBackupKeys(StorageKeys keys, boolean requiresEncryption) implements BackupKeys {
+
+    /** {@return the keys of the option {@code --keys}; null if it was not given} */
+    static @Nullable BackupKeys of(@Nullable StorageKeys keys, boolean requiresEncryption) {
+        if (keys == null && requiresEncryption) {
+            throw new CommandFailed(CommandFailed.USAGE, "--require-encryption needs --keys");
+        }
+        return keys == null ? null : new FileBackupKeys(keys, requiresEncryption);
+    }
+
+    @Override
+    public @Nullable String current() throws IOException {
+        return keys.current();
+    }
+
+    @Override
+    public @Nullable SecretKey key(String id) throws IOException {
+        return keys.key(id);
+    }
+
+    @Override
+    public String toString() {
+        return keys.toString();
+    }
+}

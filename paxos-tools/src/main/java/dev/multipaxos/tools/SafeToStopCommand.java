@@ -1,0 +1,103 @@
+package dev.multipaxos.tools;
+
+import com.fasterxml.jackson.core.JsonGenerator;
+import dev.multipaxos.NodeStatus;
+import dev.multipaxos.StopSafety;
+import java.io.IOException;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Parameters;
+
+/** {@code paxos safe-to-stop}. */
+@Command(
+        name = "safe-to-stop",
+        sortOptions = false,
+        abbreviateSynopsis = true,
+        description =
+                "Tells whether the cluster keeps serving if one more member is stopped, or if the named members are"
+                        + " stopped together. Exit code 0: it does. 1: it does not. 3: no member answers.",
+        footer = {"", "Example: ${ROOT-COMMAND-NAME} safe-to-stop 2 --at db1:7001,db2:7001"})
+@SuppressWarnings({"UnusedVariable", "NullAway.Init", "FieldMayBeFinal"}) // picocli sets the fields
+final class SafeToStopCommand implements Callable<Integer> {
+
+    @Parameters(
+            arity = "0..*",
+            paramLabel = "MEMBER",
+            split = ",",
+            description = "the ids of the members to stop; without any, every single member must be safe to stop")
+    private List<Integer> members = List.of();
+
+    @Mixin
+    private Connection connection;
+
+    @Mixin
+    private Output output;
+
+    /** Made by picocli. */
+    SafeToStopCommand() {}
+
+    @Override
+    public Integer call() throws IOException {
+        Cluster cluster = connection.cluster();
+        Survey survey = cluster.operate(operator -> Survey.of(operator.survey(cluster.addresses(), id -> true)));
+        Set<Integer> stopped = new TreeSet<>(members);
+        stopped.forEach(survey::answer); // fails for an id that is not a member's
+        StopSafety now = StopSafety.of(survey.statuses());
+        Map<Integer, String> unavailable = new TreeMap<>(now.unavailable());
+        survey.answers().forEach((id, answer) -> {
+            if (answer.status() == null) {
+                unavailable.put(id, "it does not answer: " + answer.trouble());
+            }
+        });
+        Map<Integer, String> unsafe = unsafe(survey, stopped);
+        if (output.isJson()) {
+            output.json(json -> {
+                json.writeStartObject();
+                json.writeBooleanField("safe", unsafe.isEmpty());
+                write(json, "unsafe", unsafe);
+                write(json, "unavailable", unavailable);
+                json.writeEndObject();
+            });
+        } else {
+            output.line((unsafe.isEmpty() ? "safe to stop " : "NOT SAFE to stop ")
+                    + (stopped.isEmpty()
+                            ? "one more of the members " + survey.list().members()
+                            : stopped));
+            unsafe.forEach((id, why) -> output.line("   " + id + " must not be stopped: " + why));
+            unavailable.forEach((id, why) -> output.line("   " + id + " is unavailable: " + why));
+        }
+        return unsafe.isEmpty() ? 0 : CommandFailed.FAILED;
+    }
+
+    /** {@return the members that must not be stopped, with the reasons; each is judged as the last of the set to stop} */
+    static Map<Integer, String> unsafe(Survey survey, Set<Integer> stopped) {
+        Map<Integer, String> unsafe = new TreeMap<>();
+        for (int id : stopped.isEmpty() ? survey.list().members() : stopped) {
+            List<NodeStatus> running = survey.statuses().stream()
+                    .filter(status -> status.node() == id || !stopped.contains(status.node()))
+                    .toList();
+            StopSafety safety = StopSafety.of(running);
+            if (!safety.isSafeToStop(id)) {
+                unsafe.put(id, safety.unsafe().getOrDefault(id, "no status confirms the current membership"));
+            }
+        }
+        return unsafe;
+    }
+
+    private static void write(JsonGenerator json, String name, Map<Integer, String> reasons) throws IOException {
+        json.writeArrayFieldStart(name);
+        for (Map.Entry<Integer, String> each : reasons.entrySet()) {
+            json.writeStartObject();
+            json.writeNumberField("id", each.getKey());
+            json.writeStringField("reason", each.getValue());
+            json.writeEndObject();
+        }
+        json.writeEndArray();
+    }
+}
