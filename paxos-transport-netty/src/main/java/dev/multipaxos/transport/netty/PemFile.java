@@ -73,7 +73,7 @@ final class PemFile {
             }
         }
         if (found.isEmpty()) {
-            throw missing("certificate", "CERTIFICATE");
+            throw missing("has no certificate", "CERTIFICATE");
         }
         return found.stream().distinct().toList();
     }
@@ -108,7 +108,7 @@ final class PemFile {
             throw new IOException(path + " has an encrypted key, which is not read. Decrypt it with openssl pkey -in "
                     + path + " -out …, or use a key store, Tls.keyStore");
         } else if (found.isEmpty()) {
-            throw missing("key", PKCS8);
+            throw missing("has no key", PKCS8);
         }
         return found;
     }
@@ -148,8 +148,8 @@ final class PemFile {
     }
 
     private IOException missing(String what, String label) {
-        return new IOException(path + " has no " + what + ": " + describe() + ". A PEM file with a line -----BEGIN "
-                + label + "----- is expected");
+        return new IOException(path + " " + what + ": " + describe() + ". A PEM file with a line -----BEGIN " + label
+                + "----- is expected");
     }
 
     /** Says what the file holds instead, without quoting content that may be secret. */
