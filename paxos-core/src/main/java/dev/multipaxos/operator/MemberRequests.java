@@ -4,6 +4,7 @@ import dev.multipaxos.NodeStatus;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.runtime.calls.StatusText;
+import dev.multipaxos.spi.EncryptionStatus;
 import dev.multipaxos.spi.Transport;
 import dev.multipaxos.wire.ClientCodec;
 import dev.multipaxos.wire.ClientMessage;
@@ -23,6 +24,7 @@ import dev.multipaxos.wire.WireException;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
@@ -103,6 +105,32 @@ record MemberRequests(Transport transport, int group, long cluster, Duration tim
             }
             return CompletableFuture.runAsync(() -> {}, LATER)
                     .thenCompose(waited -> snapshot(member, slot, Math.max(progress, response.bytes()), since));
+        });
+    }
+
+    /** {@return the status of the member's storage after it has finished its key rotation} */
+    CompletableFuture<EncryptionStatus> finishKeyRotation(String member) {
+        long token = ThreadLocalRandom.current().nextLong(Long.MAX_VALUE);
+        Operate request = new Operate(1, Task.ROTATE_KEYS, 0, token, snapshotTimeout.toMillis(), 0, 0, 0);
+        return status(member)
+                .thenCompose(status -> {
+                    if (status.membership().phase1() == 0) { // the same version began to report its quorums
+                        throw new PaxosException.Unavailable(
+                                member + ": its library version cannot finish a key rotation. Upgrade it first");
+                    }
+                    return repeat(member, request);
+                })
+                .thenCompose(done -> status(member))
+                .thenApply(status -> status.security().encryption());
+    }
+
+    /** Repeats a request until the member, which enforces the deadline, has an outcome. */
+    private CompletableFuture<Operated> repeat(String member, Operate request) {
+        return send(member, request).thenCompose(response -> switch (response.status()) {
+            case OK -> CompletableFuture.completedFuture(response);
+            case UNKNOWN, OVERLOADED ->
+                CompletableFuture.runAsync(() -> {}, LATER).thenCompose(waited -> repeat(member, request));
+            default -> throw refusal(member, response);
         });
     }
 

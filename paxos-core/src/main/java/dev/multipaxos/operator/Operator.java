@@ -4,6 +4,7 @@ import dev.multipaxos.Limits;
 import dev.multipaxos.NodeStatus;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.spi.EncryptionStatus;
 import dev.multipaxos.spi.Transport;
 import dev.multipaxos.wire.ClientMessage.Operate;
 import dev.multipaxos.wire.ClientMessage.Operated;
@@ -186,6 +187,17 @@ public final class Operator implements AutoCloseable {
         return status(member)
                 .thenCompose(status -> requests.snapshot(member, status.log().executedSlot()))
                 .thenApply(Operated::slot);
+    }
+
+    /**
+     * Has a member finish its key rotation, as {@link dev.multipaxos.PaxosNode#finishKeyRotation} does. The deadline is
+     * the snapshot timeout of {@link #withTimeouts}.
+     *
+     * @param member its address, {@code host:port}
+     * @return the status of its storage afterwards; or {@link PaxosException.Unavailable}, with the reason
+     */
+    public CompletableFuture<EncryptionStatus> finishKeyRotation(String member) {
+        return requests.finishKeyRotation(member);
     }
 
     /**

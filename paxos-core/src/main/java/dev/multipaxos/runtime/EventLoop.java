@@ -21,6 +21,7 @@ import dev.multipaxos.wire.LeaseLimit;
 import dev.multipaxos.wire.Levels;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -44,6 +45,9 @@ final class EventLoop implements Job {
 
         /** {@return what the node looks like} */
         NodeStatus status();
+
+        /** Starts {@link dev.multipaxos.PaxosNode#finishKeyRotation}. */
+        CompletableFuture<?> finishKeyRotation(Duration deadline);
     }
 
     private final LoopParts parts;
@@ -114,7 +118,16 @@ final class EventLoop implements Job {
         this.borrower = new Borrower(parts, leadership, clock.nowNanos());
         this.preference = new Preference(settings, parts, leadership, intake, clock.nowNanos());
         this.seeds = new SeedSearch(settings, identity, parts.addresses().contacts(), mailbox, clock.nowNanos());
-        parts.clients().serveBy(changes, new Operations(settings, parts, leadership, clock, host::status));
+        parts.clients()
+                .serveBy(
+                        changes,
+                        new Operations(
+                                settings,
+                                parts,
+                                leadership,
+                                clock,
+                                host::status,
+                                new KeyRotationRequests(host::finishKeyRotation)));
         this.tickNanos = settings.timing().tick().toNanos();
         this.ticksAtOnceMax = Math.max(1, settings.timing().electionTicks() / 2);
         this.host = host;

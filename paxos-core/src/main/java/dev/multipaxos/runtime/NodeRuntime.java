@@ -88,6 +88,7 @@ public final class NodeRuntime<C, R> {
     private final Meters meters;
     private final HealthLog health;
     private final Room room;
+    private final boolean isHosted;
     private final AtomicLong changes = new AtomicLong(); // that were asked for
     private final AtomicReference<@Nullable Ending> ending = new AtomicReference<>();
     private final AtomicBoolean closing = new AtomicBoolean(); // by a thread that was made for it
@@ -103,6 +104,7 @@ public final class NodeRuntime<C, R> {
             Mailbox<Inbox> mailbox) {
         this.time = wiring.time();
         Hosting hosting = wiring.hosting();
+        this.isHosted = hosting != null;
         this.meters = hosting == null ? new Meters(settings.node(), time) : hosting.meters();
         this.herald = new Herald(settings.node(), settings.listener(), meters);
         this.settings = told(settings, herald);
@@ -500,6 +502,14 @@ public final class NodeRuntime<C, R> {
         @Override
         public NodeStatus status() {
             return NodeRuntime.this.status();
+        }
+
+        @Override
+        public CompletableFuture<?> finishKeyRotation(Duration deadline) {
+            return isHosted
+                    ? CompletableFuture.failedFuture(new PaxosException.NotExecuted(
+                            "a group shares the storage of its host: call PaxosHost.finishKeyRotation"))
+                    : NodeRuntime.this.finishKeyRotation(deadline);
         }
     }
 

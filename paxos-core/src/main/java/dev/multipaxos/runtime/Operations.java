@@ -48,6 +48,7 @@ final class Operations implements OperatorDesk {
     private final Leadership leadership;
     private final TurnClock clock;
     private final Supplier<NodeStatus> status;
+    private final KeyRotationRequests rotations;
     private final Room room = new Room(CALLS_MAX, 0);
     private final Room barriers = new Room(CALLS_MAX, 0);
     private @Nullable CompletableFuture<Long> snapshot; // the last one that was taken for an operator
@@ -58,13 +59,15 @@ final class Operations implements OperatorDesk {
             LoopParts parts,
             Leadership leadership,
             TurnClock clock,
-            Supplier<NodeStatus> status) {
+            Supplier<NodeStatus> status,
+            KeyRotationRequests rotations) {
         this.node = settings.node();
         this.frameBytesMax = settings.limits().frameBytes();
         this.parts = parts;
         this.leadership = leadership;
         this.clock = clock;
         this.status = status;
+        this.rotations = rotations;
     }
 
     @Override
@@ -74,6 +77,7 @@ final class Operations implements OperatorDesk {
             case HAND_OVER -> handOver(connection, asked);
             case SNAPSHOT -> haveSnapshot(connection, asked);
             case SNAPSHOT_PART -> copySnapshot(connection, asked);
+            case ROTATE_KEYS -> tell(connection, rotations.respond(asked));
             case LOG -> copyLog(connection, asked);
             case READ_INDEX -> readIndex(connection, asked);
         }

@@ -267,7 +267,12 @@ public sealed interface ClientMessage {
          * Pass a linearizable read barrier, and return the last executed slot. A member that does not know this task
          * treats it as {@link #STATUS}.
          */
-        READ_INDEX
+        READ_INDEX,
+        /**
+         * Finish the key rotation. {@code slot} is a token that identifies it, and {@code bytes} is its deadline in
+         * milliseconds. The response is {@code UNKNOWN} until it has ended.
+         */
+        ROTATE_KEYS
     }
 
     /**

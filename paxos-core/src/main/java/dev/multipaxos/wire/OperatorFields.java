@@ -76,6 +76,7 @@ final class OperatorFields {
             case SNAPSHOT -> ClientProto.Task.TASK_SNAPSHOT_VALUE;
             case SNAPSHOT_PART -> ClientProto.Task.TASK_SNAPSHOT_PART_VALUE;
             case LOG -> ClientProto.Task.TASK_LOG_VALUE;
+            case ROTATE_KEYS -> ClientProto.Task.TASK_ROTATE_KEYS_VALUE;
         };
     }
 
@@ -87,6 +88,7 @@ final class OperatorFields {
             case ClientProto.Task.TASK_SNAPSHOT_VALUE -> Task.SNAPSHOT;
             case ClientProto.Task.TASK_SNAPSHOT_PART_VALUE -> Task.SNAPSHOT_PART;
             case ClientProto.Task.TASK_LOG_VALUE -> Task.LOG;
+            case ClientProto.Task.TASK_ROTATE_KEYS_VALUE -> Task.ROTATE_KEYS;
             default -> throw Head.unknownKind("task", number);
         };
     }

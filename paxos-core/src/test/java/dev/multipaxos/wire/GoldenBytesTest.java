@@ -292,6 +292,9 @@ class GoldenBytesTest {
                 "client.Operate",
                 new ClientMessage.Operate(7, ClientMessage.Task.SNAPSHOT_PART, 0, 43, 9_000, 0x01020304, 4_096, 512));
         all.put("client.Operate with-node", new ClientMessage.Operate(ClientMessage.Task.HAND_OVER, 2, 0));
+        all.put(
+                "client.Operate rotate-keys",
+                new ClientMessage.Operate(1, ClientMessage.Task.ROTATE_KEYS, 0, 7, 9, 0, 0, 0));
         all.put("client.Operate read-index", new ClientMessage.Operate(ClientMessage.Task.READ_INDEX, 0, 0));
         all.put(
                 "client.Operated",

@@ -14,6 +14,7 @@ import picocli.CommandLine.Command;
             MembersCommand.class,
             TransferCommand.class,
             SnapshotCommand.class,
+            RotateKeysCommand.class,
             BackupCommand.class,
             RestoreCommand.class,
             RecoverCommand.class,

@@ -1,0 +1,43 @@
+package dev.multipaxos.runtime;
+
+import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.wire.ClientMessage.Operate;
+import dev.multipaxos.wire.ClientMessage.Operated;
+import dev.multipaxos.wire.ClientMessage.Status;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.function.Function;
+
+/**
+ * Serves the operators' requests to finish a key rotation, one rotation at a time. An operator repeats its request until
+ * the rotation has ended. The request carries a random token, so that the result of an earlier rotation, which read
+ * older keys, is never taken for its own. Owned by the event loop.
+ */
+final class KeyRotationRequests {
+
+    private final Function<Duration, CompletableFuture<?>> start;
+    private CompletableFuture<?> rotation = CompletableFuture.completedFuture(true);
+    private long token = -1; // requests have none that is negative
+
+    KeyRotationRequests(Function<Duration, CompletableFuture<?>> start) {
+        this.start = start;
+    }
+
+    Operated respond(Operate request) {
+        if (request.slot() != token && rotation.isDone()) {
+            token = request.slot();
+            rotation = start.apply(Duration.ofMillis(Math.max(1, request.bytes())));
+        }
+        if (request.slot() != token || !rotation.isDone()) {
+            return new Operated(request.id(), Status.UNKNOWN, "a key rotation is in progress");
+        }
+        try {
+            rotation.join();
+            return new Operated(request.id(), Status.OK, 0, 0, 0, Bytes.EMPTY);
+        } catch (CompletionException e) {
+            Throwable cause = e.getCause() == null ? e : e.getCause();
+            return new Operated(request.id(), Status.QUERY_FAILED, String.valueOf(cause.getMessage()));
+        }
+    }
+}

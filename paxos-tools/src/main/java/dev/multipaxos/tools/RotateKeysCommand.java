@@ -1,0 +1,101 @@
+package dev.multipaxos.tools;
+
+import dev.multipaxos.NodeStatus;
+import dev.multipaxos.operator.Operator;
+import dev.multipaxos.spi.EncryptionStatus;
+import java.io.IOException;
+import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.TimeUnit;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Parameters;
+
+/** {@code paxos rotate-keys}. */
+@Command(
+        name = "rotate-keys",
+        sortOptions = false,
+        abbreviateSynopsis = true,
+        description =
+                "Has members rewrite their files under their current storage key, one after the other. Add the new"
+                        + " key first. Exit code 0: these members need no other key any more.",
+        footer = {"", "Example: ${ROOT-COMMAND-NAME} rotate-keys 1,2,3 --at db1:7001,db2:7001"})
+@SuppressWarnings({"UnusedVariable", "NullAway.Init"}) // picocli sets the fields
+final class RotateKeysCommand implements Callable<Integer> {
+
+    private static final long FIRST_WAIT_MILLIS = 500;
+
+    @Parameters(arity = "1..*", paramLabel = "MEMBER", split = ",", description = "their ids")
+    private List<Integer> members;
+
+    @Mixin
+    private Connection connection;
+
+    @Mixin
+    private Output output;
+
+    /** Made by picocli. */
+    RotateKeysCommand() {}
+
+    @Override
+    public Integer call() throws IOException {
+        Cluster cluster = connection.cluster();
+        return cluster.operate(operator -> {
+            Survey survey = Survey.of(operator.survey(cluster.addresses(), id -> true));
+            members.forEach(survey::reached); // fails before any member has begun
+            for (int member : members) {
+                print(member, rotate(operator, survey, member));
+            }
+            return 0;
+        });
+    }
+
+    private static EncryptionStatus rotate(Operator operator, Survey survey, int member) {
+        String address = survey.reached(member);
+        NodeStatus status = survey.answer(member).status();
+        CompletableFuture<EncryptionStatus> rotation = operator.finishKeyRotation(address);
+        try {
+            if (status != null && status.membership().isWitness()) {
+                supplySnapshots(operator, survey, address, rotation);
+            }
+            return rotation.join();
+        } catch (CompletionException e) {
+            throw new CommandFailed(
+                    CommandFailed.FAILED,
+                    "member " + member + " has not finished the key rotation, so keep its old keys: "
+                            + Cluster.trouble(address, e));
+        }
+    }
+
+    /** A witness can delete its old journal only after the leader has taken a snapshot that covers it. */
+    private static void supplySnapshots(
+            Operator operator, Survey survey, String witness, CompletableFuture<?> rotation) {
+        for (long millis = FIRST_WAIT_MILLIS; !endsWithin(rotation, millis); millis *= 2) {
+            int leader = operator.status(witness).join().leader();
+            if (leader != 0) {
+                operator.snapshot(survey.reached(leader)).join();
+            }
+        }
+    }
+
+    private static boolean endsWithin(CompletableFuture<?> rotation, long millis) {
+        return rotation.handle((status, failure) -> true)
+                .completeOnTimeout(false, millis, TimeUnit.MILLISECONDS)
+                .join();
+    }
+
+    private void print(int member, EncryptionStatus status) throws IOException {
+        if (output.isJson()) {
+            output.json(json -> {
+                json.writeStartObject();
+                json.writeNumberField("member", member);
+                json.writeStringField("currentKey", status.currentKey());
+                json.writeEndObject();
+            });
+        } else {
+            output.line("member " + member + ": " + status);
+        }
+    }
+}

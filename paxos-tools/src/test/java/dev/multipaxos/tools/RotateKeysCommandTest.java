@@ -1,0 +1,80 @@
+package dev.multipaxos.tools;
+
+import static dev.multipaxos.tools.Said.paxos;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.multipaxos.Codec;
+import dev.multipaxos.Membership;
+import dev.multipaxos.PaxosNode;
+import dev.multipaxos.Snapshot;
+import dev.multipaxos.StateMachine;
+import dev.multipaxos.storage.FileStorage;
+import dev.multipaxos.storage.StorageKeys;
+import dev.multipaxos.transport.netty.NettyTransport;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+@Timeout(120)
+class RotateKeysCommandTest {
+
+    private static final class Echo implements StateMachine<Long, Long> {
+        @Override
+        public Long apply(Context at, Long command) {
+            return command;
+        }
+
+        @Override
+        public Snapshot snapshot() {
+            return out -> {};
+        }
+
+        @Override
+        public void restore(InputStream in) {}
+    }
+
+    @TempDir
+    private Path files;
+
+    private <C, R> PaxosNode<C, R> start(PaxosNode.Builder<C, R> builder, int id, List<String> addresses) {
+        return builder.member(id, Membership.of("1=" + addresses.get(0), "2=" + addresses.get(1)))
+                .storage(FileStorage.at(files.resolve("node-" + id), StorageKeys.file(files.resolve("keys")))
+                        .withSegmentBytes(64 << 10))
+                .transport(NettyTransport.tcp())
+                .start();
+    }
+
+    @Test
+    void an_idle_member_and_a_witness_finish_a_rotation_and_fail_without_their_keys() throws IOException {
+        List<String> addresses = LiveMembers.freeAddresses(2);
+        String at = addresses.get(0);
+        Path keys = Files.writeString(files.resolve("keys"), "old " + "1".repeat(64) + "\n");
+        try (var member = start(PaxosNode.builder(new Echo(), Codec.int64(), Codec.int64()), 1, addresses);
+                var witness = start(PaxosNode.witness(), 2, addresses)) {
+            member.propose(1L, Duration.ofSeconds(60)).join();
+            Files.writeString(keys, "new " + "2".repeat(64) + "\n", StandardOpenOption.APPEND);
+
+            Said said = paxos("rotate-keys", "2,1", "--at", at, "--timeout", "60");
+
+            assertThat(said.code()).as(said.err()).isZero();
+            assertThat(said.out().lines())
+                    .containsExactly(
+                            "member 2: all files are encrypted with key 'new'",
+                            "member 1: all files are encrypted with key 'new'");
+            assertThat(witness.status().security().encryption().neededKeys()).containsExactly("new");
+
+            Files.delete(keys);
+            Said failed = paxos("rotate-keys", "1", "--at", at, "--timeout", "60");
+            assertThat(failed.code()).isEqualTo(CommandFailed.FAILED);
+            assertThat(failed.err()).contains("keep its old keys", keys.toString());
+            assertThat(paxos("status", "--at", at, "--timeout", "60").out()).contains("KEY_MISSING");
+        }
+    }
+}
