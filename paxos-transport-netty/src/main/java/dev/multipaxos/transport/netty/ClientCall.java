@@ -115,6 +115,11 @@ final class ClientCall<R> extends ClientFuture<R> implements NumberedCall, Callb
         return submissions;
     }
 
+    /** A member has reported that a watched result is unchanged, so the next request is not a retry. */
+    void resetTries() {
+        tries = 0;
+    }
+
     /** {@return how often it has left, refused or not} */
     int tries() {
         return tries;

@@ -80,9 +80,13 @@ final class ClientRuntime<R> implements ServerLink.User, ClientThread.Work {
     private void keepAlive(long idleNanos) {
         if (!closed && link.isConnected() && changes.isBehind()) {
             leaveBehind(); // it does not know the session, perhaps
-        } else if (!closed && link.isConnected()) {
-            commands.keepAlive(link.nanoTime(), idleNanos);
-            writeQueue.flush();
+        } else if (!closed && link.isConnected() && commands.isSilent(link.nanoTime(), idleNanos)) {
+            if (!hasOpenCalls()) {
+                progressNanos = link.nanoTime();
+            }
+            commands.renew();
+            sweepSoon();
+            flush();
         }
     }
 
@@ -125,7 +129,7 @@ final class ClientRuntime<R> implements ServerLink.User, ClientThread.Work {
     }
 
     private boolean hasOpenCalls() {
-        return !commands.isEmpty() || !queries.isEmpty();
+        return !commands.isEmpty() || commands.isRenewing() || !queries.isEmpty();
     }
 
     /** Sends whatever can be sent now, commands first. */
@@ -146,7 +150,7 @@ final class ClientRuntime<R> implements ServerLink.User, ClientThread.Work {
 
     /** {@return whether something is open that a member must not answer that is behind} */
     private boolean wantsLatest() {
-        return !commands.isEmpty() || queries.wantLatest() || !ofMembers.isEmpty();
+        return !commands.isEmpty() || commands.isRenewing() || queries.wantLatest() || !ofMembers.isEmpty();
     }
 
     private void leaveBehind() {
@@ -283,12 +287,10 @@ final class ClientRuntime<R> implements ServerLink.User, ClientThread.Work {
         commands.onTime(now, retryNanos);
         nearReads.onTime(now, retryNanos);
         long silentNanos = Math.max(hasOpenCalls() ? now - progressNanos : 0, ofMembers.silentNanos(now));
-        if (link.isConnected()
-                && silentNanos
-                        > Backoff.delay(
-                                retryNanos,
-                                RETRY_FACTOR_MAX * retryNanos,
-                                link.servers().troubles())) {
+        long timeoutNanos = Backoff.delay(
+                retryNanos, RETRY_FACTOR_MAX * retryNanos, link.servers().timeouts());
+        if (link.isConnected() && silentNanos > timeoutNanos) {
+            link.servers().timedOut();
             link.failed("it has not answered for " + TimeUnit.NANOSECONDS.toMillis(silentNanos) + " ms");
         } else if (link.isConnected() && !link.knowsChanges() && !hasOpenCalls()) {
             link.leave("it does not know changes of the members"); // what else is open finds the leader

@@ -44,6 +44,12 @@ final class CommandCalls<R> {
 
     private long openingFrame;
 
+    /** Whether a keep-alive is waiting for its response. */
+    private boolean renewing;
+
+    /** The frame in which that keep-alive is in flight; 0 if it has to be sent. */
+    private long renewalFrame;
+
     /** Whose disk is full, if that was why the last frame was refused; empty if not. */
     private String diskFull = "";
 
@@ -66,6 +72,11 @@ final class CommandCalls<R> {
     boolean send(long now) {
         if (!session.isOpen()) {
             return waiting.isEmpty() || openingAway || sendOpening(now);
+        }
+        if (renewing && renewalFrame == 0) {
+            renewalFrame = frames.id();
+            frames.add(new Command(Command.Kind.KEEP_ALIVE, session.id(), 0, session.floor(), Bytes.EMPTY));
+            session.said(now);
         }
         if (resend) {
             resend = false;
@@ -128,13 +139,19 @@ final class CommandCalls<R> {
         return session.isOpen() && session.isSilent(now, idleNanos);
     }
 
-    /** Keeps the session alive if it was idle for a while. */
-    void keepAlive(long now, long idleNanos) {
-        if (isSilent(now, idleNanos)) {
-            session.said(now);
-            frames.add(new Command(Command.Kind.KEEP_ALIVE, session.id(), 0, session.floor(), Bytes.EMPTY));
-            frames.send();
-        }
+    /** Makes {@link #send} send a keep-alive, and retry it like a command until the cluster has used the session. */
+    void renew() {
+        renewing = session.isOpen();
+        renewalFrame = 0;
+    }
+
+    boolean isRenewing() {
+        return renewing;
+    }
+
+    void endRenewal() {
+        renewing = false;
+        renewalFrame = 0;
     }
 
     void onResults(ClientMessage.Results results) {
@@ -161,6 +178,7 @@ final class CommandCalls<R> {
         switch (result.status()) {
             case OK -> {
                 link.progress();
+                endRenewal();
                 session.remove(call);
                 call.succeed(result.payload(), slot);
             }
@@ -230,6 +248,7 @@ final class CommandCalls<R> {
                 onSessionClosed.run();
                 return false;
             }
+            onRenewalResult(result.status());
             return result.status() == ClientMessage.Status.SESSION_EXPIRED;
         }
         if (session.nonce() != 0 && session.nonce() == result.session()) {
@@ -250,9 +269,29 @@ final class CommandCalls<R> {
         return false;
     }
 
+    private void onRenewalResult(ClientMessage.Status status) {
+        if (!renewing) {
+            return;
+        }
+        switch (status) {
+            case OK, SESSION_EXPIRED -> {
+                endRenewal();
+                link.progress();
+            }
+            case OVERLOADED, UNKNOWN -> {
+                renewalFrame = 0;
+                link.pause();
+            }
+            case STOPPED -> link.leave("it has stopped");
+            // A retry would be refused too, so the next attempt waits for the keep-alive interval.
+            case REFUSED, OUTSIDE_WINDOW, ALREADY_ACKNOWLEDGED, QUERY_FAILED -> endRenewal();
+        }
+    }
+
     /** The session is gone: what was sent in it ends, and what never reached a slot goes into the next one. */
     private void endSession() {
         resend = false;
+        endRenewal();
         if (!session.isOpen()) {
             return;
         }
@@ -300,6 +339,7 @@ final class CommandCalls<R> {
 
     /** Fails what never left, or was refused whenever it did, with {@link #refusal}. */
     void failRefused() {
+        endRenewal();
         removeIf(call -> {
             PaxosException why = call.submissions() == 0 ? refusal() : null;
             if (why != null) {
@@ -311,6 +351,9 @@ final class CommandCalls<R> {
 
     /** {@return whether anything was in that frame} */
     private boolean refused(long frame) {
+        if (renewalFrame == frame) {
+            renewalFrame = 0;
+        }
         boolean any = false;
         for (long sequence = session.floor(); sequence < session.next(); sequence++) {
             ClientCall<R> call = session.find(sequence);
@@ -326,6 +369,7 @@ final class CommandCalls<R> {
     /** All that are away may be lost: they are sent again. */
     void onLost() {
         openingAway = false;
+        renewalFrame = 0;
         session.forEach(call -> {
             call.lost();
             resend = true;

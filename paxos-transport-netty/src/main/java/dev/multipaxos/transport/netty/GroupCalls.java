@@ -83,9 +83,6 @@ final class GroupCalls implements Route {
     /** Since then nothing was heard, though it was waited for. */
     private long heardNanos;
 
-    private boolean renews;
-    private boolean isRenewalAway;
-
     GroupCalls(String name, Shared shared) {
         this.name = name;
         this.shared = shared;
@@ -102,7 +99,7 @@ final class GroupCalls implements Route {
 
     /** {@return whether something is open that goes to the leader, if there is one} */
     private boolean needsLeader() {
-        return renews || !fresh.isEmpty() || !commands.isEmpty() || !queries.isEmpty();
+        return commands.isRenewing() || !fresh.isEmpty() || !commands.isEmpty() || !queries.isEmpty();
     }
 
     void add(ClientCall<Object> call, long now) {
@@ -144,10 +141,6 @@ final class GroupCalls implements Route {
             return;
         }
         shared.frames.sendTo(this::offer);
-        if (renews && !isRenewalAway) {
-            isRenewalAway = true;
-            commands.keepAlive(now, 0);
-        }
         if (commands.send(now)) {
             queries.send(now);
         }
@@ -258,7 +251,7 @@ final class GroupCalls implements Route {
         };
         commands.removeIf(fails);
         queries.removeIf(fails);
-        renews = false;
+        commands.endRenewal();
         progress();
     }
 
@@ -288,13 +281,6 @@ final class GroupCalls implements Route {
         if (message instanceof ClientMessage.Results results) {
             heardNanos = links.nanoTime();
             commands.onResults(results);
-            if (renews
-                    && (!commands.hasSession()
-                            || results.results().stream()
-                                    .anyMatch(result -> result.status() == ClientMessage.Status.OK))) {
-                renews = false;
-                progress();
-            }
         } else if (message instanceof ClientMessage.QueryResult result) {
             if (!near.onResult(from, result)) { // Answers of the nearest host must not hide a silent leader.
                 heardNanos = links.nanoTime();
@@ -389,7 +375,6 @@ final class GroupCalls implements Route {
     private void lookElsewhere(String why) {
         trouble = why;
         host = 0;
-        isRenewalAway = false;
         heardNanos = links.nanoTime();
         endQuestion();
         pause();
@@ -434,12 +419,13 @@ final class GroupCalls implements Route {
 
     /** {@return whether the session is to be kept alive now} That is tried until it is answered, as a call is. */
     boolean renewIfDue(long now) {
-        if (renews || !mindsSessions || !commands.isSilent(now, shared.idleNanos)) {
+        if (!mindsSessions || !commands.isSilent(now, shared.idleNanos)) {
             return false;
         }
-        heardNanos = now;
-        renews = true;
-        isRenewalAway = false;
+        if (!needsLeader() && question == 0) {
+            heardNanos = now;
+        }
+        commands.renew();
         return true;
     }
 
@@ -461,7 +447,6 @@ final class GroupCalls implements Route {
         commands = new CommandCalls<>(this, shared.frames);
         queries.onLost();
         near.forgetHost();
-        renews = false;
     }
 
     /** Ends the session. {@return false if it cannot; else {@code done} runs when that was answered, or cannot be} */

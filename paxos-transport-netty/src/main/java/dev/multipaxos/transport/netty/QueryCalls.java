@@ -115,8 +115,11 @@ final class QueryCalls<R> {
             }
             case UNKNOWN -> {
                 again(query);
-                if (query.known == 0) { // else nothing has changed for some seconds
+                if (query.known == 0) {
                     link.pause();
+                } else { // The watched result has not changed for some seconds.
+                    query.resetTries();
+                    link.progress();
                 }
             }
             case OUTSIDE_WINDOW, SESSION_EXPIRED, ALREADY_ACKNOWLEDGED, REFUSED -> {

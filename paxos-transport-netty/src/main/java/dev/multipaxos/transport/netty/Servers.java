@@ -31,6 +31,7 @@ final class Servers {
     private int turn = -1;
     private int leadersInTurn; // that were chosen one after the other
     private int troubles;
+    private int timeouts;
     private @Nullable HostPort leader;
 
     Servers(List<HostPort> seeds, LongSupplier clock) {
@@ -92,7 +93,18 @@ final class Servers {
     /** Something was answered: the next trouble is the first one. */
     void progress() {
         troubles = 0;
+        timeouts = 0;
         avoidedUntilNanos.clear();
+    }
+
+    /** Records that a server was connected, but did not respond in time. */
+    void timedOut() {
+        timeouts++;
+    }
+
+    /** {@return the number of timeouts since the last response} Refusals say nothing of a server's speed. */
+    int timeouts() {
+        return timeouts;
     }
 
     /** {@return how often in a row something went wrong} */

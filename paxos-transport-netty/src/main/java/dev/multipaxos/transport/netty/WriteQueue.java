@@ -78,6 +78,7 @@ final class WriteQueue {
         }
         ByteBuf into = pending;
         if (into != null && into.readableBytes() + bytes > BUFFER_BYTES_MAX) {
+            pending = null; // The event loop owns the buffer now, even if the next allocation fails.
             handOver(to, into);
             into = null;
         }

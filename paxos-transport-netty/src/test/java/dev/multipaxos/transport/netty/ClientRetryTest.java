@@ -1,0 +1,298 @@
+package dev.multipaxos.transport.netty;
+
+import static dev.multipaxos.transport.netty.MemoryNetwork.assertIntervals;
+import static dev.multipaxos.transport.netty.SteppedClient.KEEP_ALIVE_INTERVAL;
+import static dev.multipaxos.transport.netty.SteppedClient.NO_DEADLINE;
+import static dev.multipaxos.transport.netty.SteppedClient.RETRY_INTERVAL;
+import static java.time.Duration.ofHours;
+import static java.time.Duration.ofMillis;
+import static java.time.Duration.ofMinutes;
+import static java.time.Duration.ofSeconds;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.multipaxos.transport.netty.SteppedClient.Kind;
+import dev.multipaxos.wire.ClientMessage.Query;
+import dev.multipaxos.wire.ClientMessage.Status;
+import dev.multipaxos.wire.ClientMessage.Submit;
+import dev.multipaxos.wire.ReadTerms.Guarantee;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** After hundreds of failures a client retries neither too often nor too rarely, and a success resets its delays. */
+@SuppressWarnings("FutureReturnValueIgnored") // Some calls only provide traffic.
+class ClientRetryTest {
+
+    private static final int FAILURES = 300;
+
+    /** Checks the intervals from the twentieth attempt on, by when every delay has reached its maximum. */
+    private static void assertSteady(List<Duration> times, Duration min, Duration max) {
+        assertThat(times.size()).isGreaterThanOrEqualTo(FAILURES);
+        assertIntervals(times, 20, min, max);
+    }
+
+    private static void runUntilRequests(SteppedClient client, int count, Duration limit) {
+        client.cluster.requests.clear();
+        client.loop.runUntil(() -> client.cluster.requests.size() >= count, limit);
+    }
+
+    private static int lastMember(SteppedClient client) {
+        return client.cluster.requests.get(client.cluster.requests.size() - 1).member();
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void refused_connections_are_retried_at_a_steady_rate_and_quickly_after_a_success(Kind kind) {
+        try (SteppedClient client = new SteppedClient(kind)) {
+            ModelCluster.MEMBERS.forEach(client.cluster::stop);
+
+            client.loop.runUntil(() -> client.network.attempts.size() == FAILURES, ofMinutes(5));
+
+            assertSteady(client.network.attempts, ofMillis(320), ofMillis(641));
+            ModelCluster.MEMBERS.forEach(client.cluster::start);
+            assertThat(client.execute("first")).isLessThan(ofSeconds(1));
+            client.network.resetAll();
+            client.network.attempts.clear();
+            client.loop.runUntil(() -> !client.network.attempts.isEmpty(), ofMillis(1));
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void a_command_without_a_leader_is_retried_at_a_steady_rate_and_quickly_after_a_success(Kind kind) {
+        try (SteppedClient client = new SteppedClient(kind)) {
+            client.execute("opens the session");
+            client.cluster.elect(0);
+            ClientCall<Object> call = client.propose("command");
+
+            runUntilRequests(client, 3 * FAILURES, ofMinutes(15));
+
+            assertSteady(client.cluster.times(Submit.class), ofMillis(160), ofMillis(700));
+            client.cluster.elect(2);
+            client.loop.runUntil(call::isDone, ofSeconds(2));
+            client.cluster.elect(3);
+            assertThat(client.execute("next")).isLessThan(ofMillis(100));
+            assertThat(client.cluster.executions("command")).isOne();
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void unknown_outcomes_are_retried_at_a_steady_rate(Kind kind) {
+        try (SteppedClient client = new SteppedClient(kind)) {
+            client.execute("opens the session");
+            client.cluster.rejection = Status.UNKNOWN;
+            ClientCall<Object> command = client.propose("command");
+            ClientCall<Object> read = client.read(Guarantee.LINEARIZABLE, NO_DEADLINE);
+
+            runUntilRequests(client, 3 * FAILURES, ofMinutes(15));
+
+            assertSteady(client.cluster.times(Submit.class), ofMillis(160), ofMillis(700));
+            assertSteady(client.cluster.times(Query.class), ofMillis(160), ofMillis(700));
+            client.cluster.rejection = null;
+            client.loop.runUntil(() -> command.isDone() && read.isDone(), ofSeconds(1));
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void a_silent_leader_gets_at_most_16_retry_intervals_and_one_after_a_success(Kind kind) {
+        try (SteppedClient client = new SteppedClient(kind)) {
+            client.execute("opens the session");
+            client.cluster.responds = false;
+            ClientCall<Object> call = client.propose("command");
+            client.cluster.requests.clear();
+
+            client.loop.runFor(RETRY_INTERVAL.multipliedBy(16 * 150));
+
+            // Requests also go to followers, which refuse them, and some requests are keep-alives.
+            List<Duration> times = client.cluster.requests.stream()
+                    .filter(request -> request.member() == 1 && request.message() instanceof Submit)
+                    .map(ModelCluster.Request::time)
+                    .toList();
+            assertThat(times.size()).isBetween(130, 500);
+            assertIntervals(times, 0, Duration.ZERO, ofSeconds(19));
+            client.cluster.responds = true;
+            client.loop.runUntil(call::isDone, ofSeconds(19));
+            assertThat(client.cluster.executions("command")).isOne();
+            assertHungLeaderIsLeftPromptly(client);
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void refused_connections_in_the_past_do_not_lengthen_the_wait_for_a_hung_leader(Kind kind) {
+        try (SteppedClient client = new SteppedClient(kind)) {
+            ModelCluster.MEMBERS.forEach(client.cluster::stop);
+            client.loop.runUntil(() -> client.network.attempts.size() == FAILURES, ofMinutes(5));
+            client.cluster.start(1);
+            client.loop.runFor(ofMinutes(1));
+            ModelCluster.MEMBERS.forEach(client.cluster::start);
+            client.loop.runFor(ofMinutes(1));
+            client.cluster.hung.add(1);
+            client.cluster.elect(2);
+
+            // The default deadline of a call is 10 s.
+            assertThat(client.execute("command")).isLessThan(ofSeconds(5));
+        }
+    }
+
+    private static void assertHungLeaderIsLeftPromptly(SteppedClient client) {
+        client.cluster.hung.add(1);
+        client.cluster.elect(2);
+        assertThat(client.execute("after the hang")).isBetween(RETRY_INTERVAL, RETRY_INTERVAL.multipliedBy(2));
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void a_command_whose_responses_alone_are_lost_is_resent_at_most_16_retry_intervals_apart(Kind kind) {
+        try (SteppedClient client = new SteppedClient(kind)) {
+            client.execute("opens the session");
+            client.cluster.responds = false;
+            ClientCall<Object> call = client.propose("command");
+            int tries = 0;
+            List<Duration> times = new ArrayList<>();
+
+            while (tries < 100 && client.loop.elapsed().compareTo(ofHours(1)) < 0) {
+                client.read(Guarantee.LINEARIZABLE, NO_DEADLINE); // Its response shows that the leader is alive.
+                client.loop.runFor(ofMillis(900));
+                if (call.tries() > tries) {
+                    tries = call.tries();
+                    times.add(client.loop.elapsed());
+                }
+            }
+
+            assertIntervals(times, 4, ofSeconds(15), ofSeconds(17));
+            assertThat(client.cluster.executions("command")).isOne();
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void a_read_at_the_nearest_member_keeps_a_bounded_timeout_after_hundreds_of_attempts(Kind kind) {
+        try (SteppedClient client = new SteppedClient(kind)) {
+            client.cluster.rejection = Status.STOPPED;
+            ClientCall<Object> read = client.read(Guarantee.QUORUM, NO_DEADLINE);
+            client.loop.runUntil(() -> read.tries() > FAILURES, ofMinutes(15));
+            assertSteady(client.cluster.times(Query.class), ofMillis(160), ofMillis(700));
+            client.cluster.hung.addAll(ModelCluster.MEMBERS);
+
+            client.cluster.requests.clear();
+            client.loop.runFor(ofMinutes(10));
+
+            assertThat(client.cluster.requests).hasSizeBetween(2, 50);
+            client.cluster.hung.clear();
+            client.cluster.rejection = null;
+            client.loop.runUntil(read::isDone, RETRY_INTERVAL.multipliedBy(260));
+            assertThat(read).isCompletedWithValue("state");
+        }
+    }
+
+    @Test
+    void a_failing_watch_is_retried_every_32_seconds_and_quickly_after_a_success() {
+        try (SteppedClient client = new SteppedClient(Kind.PAXOS_CLIENT)) {
+            List<Object> seen = new ArrayList<>();
+            client.cluster.rejection = Status.OVERLOADED;
+            ClientWatch<Object> watch = client.watch(seen::add);
+
+            runUntilRequests(client, FAILURES, ofHours(3));
+
+            assertSteady(client.cluster.times(Query.class), ofSeconds(32), ofSeconds(33));
+            client.cluster.rejection = null;
+            client.loop.runUntil(() -> !seen.isEmpty(), ofSeconds(33));
+            client.cluster.rejection = Status.OVERLOADED;
+            runUntilRequests(client, 2, ofSeconds(2));
+            watch.close();
+        }
+    }
+
+    @Test
+    void a_watch_that_was_idle_for_long_leaves_a_hung_member_as_promptly_as_a_new_one() {
+        try (SteppedClient client = new SteppedClient(Kind.PAXOS_CLIENT)) {
+            List<Object> seen = new ArrayList<>();
+            ClientWatch<Object> watch = client.watch(seen::add);
+            runUntilRequests(client, FAILURES, ofHours(1));
+
+            client.cluster.hung.add(lastMember(client));
+            client.cluster.state = "changed";
+
+            assertThat(client.loop.runUntil(() -> seen.size() == 2, ofHours(1))).isLessThan(ofSeconds(8));
+            watch.close();
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void an_idle_session_is_renewed_on_time_through_hundreds_of_leader_crashes(Kind kind) {
+        try (SteppedClient client = new SteppedClient(kind)) {
+            ModelCluster cluster = client.cluster;
+            client.execute("opens the session");
+
+            for (int crash = 0; crash < FAILURES; crash++) {
+                int crashed = cluster.leader();
+                int renewed = cluster.keepAlives;
+                cluster.stop(crashed);
+                cluster.elect((crashed + 1) % 3 + 1);
+                client.settle();
+                cluster.start(crashed);
+
+                // The client checks four times per interval whether a keep-alive is due.
+                assertThat(client.loop.runUntil(() -> cluster.keepAlives > renewed, ofMinutes(5)))
+                        .isLessThan(KEEP_ALIVE_INTERVAL.plusSeconds(7));
+                client.settle();
+            }
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void a_rejected_keep_alive_is_retried_at_a_steady_rate_until_it_succeeds(Kind kind) {
+        try (SteppedClient client = new SteppedClient(kind)) {
+            client.execute("opens the session");
+            client.cluster.rejection = Status.OVERLOADED;
+
+            runUntilRequests(client, FAILURES, ofHours(5));
+
+            assertSteady(client.cluster.times(Submit.class), ofMillis(160), ofMillis(700));
+            client.cluster.rejection = null;
+            client.loop.runUntil(() -> client.cluster.keepAlives > 0, ofSeconds(1));
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void hundreds_of_reconnects_with_calls_in_flight_leak_no_queue_space_timer_or_socket(Kind kind) {
+        // The write queue has space for the calls of a few rounds, so a leak soon blocks it.
+        try (SteppedClient client = new SteppedClient(kind, 16 << 10)) {
+            client.execute("opens the session");
+            client.read(Guarantee.QUORUM, NO_DEADLINE);
+            client.loop.runFor(ofSeconds(10));
+            long timers = client.loop.pendingTasks();
+            int sockets = client.network.sockets.size();
+
+            for (int round = 0; round < FAILURES; round++) {
+                if (round % 2 == 0) {
+                    client.network.sockets.forEach(MemorySocket::stall);
+                }
+                String command = round + " ".repeat(4_000);
+                List<ClientCall<Object>> calls = List.of(
+                        client.propose(command),
+                        client.read(Guarantee.LINEARIZABLE, NO_DEADLINE),
+                        client.read(Guarantee.QUORUM, NO_DEADLINE));
+                client.network.resetAll();
+                client.loop.runUntil(() -> calls.stream().allMatch(ClientCall::isDone), ofSeconds(3));
+                client.loop.runFor(ofSeconds(1));
+
+                assertThat(calls).noneMatch(ClientCall::isCompletedExceptionally);
+                assertThat(client.cluster.executions(command)).isOne();
+            }
+
+            client.loop.runFor(ofSeconds(10));
+            assertThat(client.network.sockets).hasSize(sockets);
+            assertThat(client.loop.pendingTasks()).isLessThanOrEqualTo(timers + 2L * sockets); // Pings are in flight.
+        }
+    }
+}

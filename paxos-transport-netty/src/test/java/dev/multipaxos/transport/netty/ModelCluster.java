@@ -1,0 +1,290 @@
+package dev.multipaxos.transport.netty;
+
+import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.core.Configuration;
+import dev.multipaxos.core.Register;
+import dev.multipaxos.wire.ClientCodec;
+import dev.multipaxos.wire.ClientMessage;
+import dev.multipaxos.wire.ClientMessage.Result;
+import dev.multipaxos.wire.ClientMessage.Status;
+import dev.multipaxos.wire.Command;
+import dev.multipaxos.wire.Commands;
+import dev.multipaxos.wire.Contact;
+import dev.multipaxos.wire.Digest;
+import dev.multipaxos.wire.Hello;
+import dev.multipaxos.wire.HelloCodec;
+import dev.multipaxos.wire.Levels;
+import dev.multipaxos.wire.WireException;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Three nodes, or three hosts of one group, as a client sees them on a {@link MemoryNetwork}. They share one session
+ * table. The test decides when a proposed command is chosen and whether its response arrives. A command is a text, and
+ * its result is the same text. A member's id is also its port.
+ */
+@SuppressWarnings("FutureReturnValueIgnored") // A task that fails throws into the test.
+final class ModelCluster {
+
+    static final List<Integer> MEMBERS = List.of(1, 2, 3);
+
+    /** A request of the client, and when and where it arrived. */
+    record Request(Duration time, int member, ClientMessage message) {}
+
+    private record Proposal(Client from, Command command) {}
+
+    private final MemoryNetwork network;
+    private final boolean hosted;
+    private final List<Client> clients = new ArrayList<>();
+    private final List<Proposal> proposed = new ArrayList<>();
+    private final Map<Long, TreeMap<Long, Bytes>> sessions = new HashMap<>();
+    private final Map<String, Integer> executions = new HashMap<>();
+    private long lastSession;
+    private int leader = 1;
+    private int group = 1;
+
+    /** Every {@code Submit}, {@code Query} and {@code Locate} that has arrived. */
+    final List<Request> requests = new ArrayList<>();
+
+    /** These members accept connections and answer pings, but ignore requests. */
+    final Set<Integer> hung = new HashSet<>();
+
+    /** Whether proposals are chosen immediately; otherwise they wait for {@link #chooseAll}. */
+    boolean chooses = true;
+
+    /** Whether the results of chosen commands are sent. */
+    boolean responds = true;
+
+    /** The status with which commands and queries are rejected; null if they are accepted. */
+    @Nullable
+    Status rejection;
+
+    /** The result of every query. */
+    String state = "state";
+
+    int keepAlives;
+
+    ModelCluster(MemoryNetwork network, boolean hosted) {
+        this.network = network;
+        this.hosted = hosted;
+        MEMBERS.forEach(this::start);
+    }
+
+    void start(int member) {
+        network.listeners.put(member, socket -> new Client(member, socket));
+    }
+
+    void stop(int member) {
+        network.listeners.remove(member);
+        clients.stream().filter(client -> client.member == member).forEach(client -> client.socket.reset());
+    }
+
+    int leader() {
+        return leader;
+    }
+
+    /** Makes a member the leader, or none with 0. The other members notify their clients. */
+    void elect(int member) {
+        leader = member;
+        clients.stream()
+                .filter(client -> client.member != leader && !hung.contains(client.member))
+                .forEach(client -> client.reply(notLeader(0)));
+    }
+
+    /** The proposals that are not chosen yet are lost, as in a failover. */
+    void dropProposals() {
+        proposed.clear();
+    }
+
+    void chooseAll() {
+        for (Proposal proposal : proposed) {
+            Result result = execute(proposal.command());
+            if (responds) {
+                proposal.from().reply(new ClientMessage.Results(List.of(result), 1));
+            }
+        }
+        proposed.clear();
+    }
+
+    void expireSessions() {
+        sessions.clear();
+    }
+
+    /** Removes the hosted group and creates another one with its name. */
+    void recreateGroup() {
+        clients.forEach(client -> client.reply(new ClientMessage.NotLeader(0, 0, Map.of())));
+        group++;
+        dropProposals();
+        expireSessions();
+    }
+
+    int executions(String command) {
+        return executions.getOrDefault(command, 0);
+    }
+
+    /** {@return when requests of a type arrived} */
+    List<Duration> times(Class<? extends ClientMessage> type) {
+        return requests.stream()
+                .filter(request -> type.isInstance(request.message()))
+                .map(Request::time)
+                .toList();
+    }
+
+    private Result execute(Command command) {
+        long id = command.session();
+        if (command.kind() == Command.Kind.OPEN) {
+            sessions.put(++lastSession, new TreeMap<>());
+            byte[] opened = ByteBuffer.allocate(Long.BYTES).putLong(lastSession).array();
+            return new Result(id, 0, Status.OK, Bytes.wrap(opened));
+        }
+        TreeMap<Long, Bytes> results = sessions.get(id);
+        if (results == null) {
+            return new Result(id, command.sequence(), Status.SESSION_EXPIRED, Bytes.EMPTY);
+        } else if (command.kind() == Command.Kind.APPLY) {
+            return apply(command, results);
+        } else if (command.kind() == Command.Kind.CLOSE) {
+            sessions.remove(id);
+        } else {
+            keepAlives++;
+        }
+        return new Result(id, 0, Status.OK, Bytes.EMPTY);
+    }
+
+    /** Keeps the highest acknowledged number of a session as a key without a result. */
+    private Result apply(Command command, SortedMap<Long, Bytes> results) {
+        long acknowledged = Math.max(command.acknowledgedBelow() - 1, results.isEmpty() ? 0 : results.firstKey());
+        results.headMap(acknowledged).clear();
+        results.put(acknowledged, Bytes.EMPTY);
+        if (command.sequence() <= acknowledged) {
+            return new Result(command.session(), command.sequence(), Status.ALREADY_ACKNOWLEDGED, Bytes.EMPTY);
+        }
+        Bytes result = results.computeIfAbsent(command.sequence(), first -> {
+            executions.merge(command.payload().toUtf8(), 1, Integer::sum);
+            return command.payload();
+        });
+        return new Result(command.session(), command.sequence(), Status.OK, result);
+    }
+
+    private ClientMessage notLeader(long frame) {
+        Map<Integer, String> addresses = new HashMap<>();
+        MEMBERS.forEach(
+                member -> addresses.put(member, MemoryNetwork.address(member).toString()));
+        return new ClientMessage.NotLeader(frame, leader, addresses);
+    }
+
+    /** One connection to one member. */
+    private final class Client implements MemorySocket.Remote {
+        private final int member;
+        private final MemorySocket socket;
+
+        Client(int member, MemorySocket socket) {
+            this.member = member;
+            this.socket = socket;
+            clients.add(this);
+            socket.closeFuture().addListener(closed -> clients.remove(this));
+        }
+
+        @Override
+        public void onFrame(Frame frame) {
+            try {
+                if (frame.kind() == Frame.HELLO) {
+                    Levels levels = new Levels(Levels.KNOWN, 0, 0, 0);
+                    Hello hello = new Hello.Member(
+                            1, 77, 1, member, 0, 5, 1, 0, Bytes.EMPTY, 1, levels, "", 0, Contact.Kind.UNKNOWN, 0, "");
+                    socket.deliver(Frame.HELLO, HelloCodec.encode(hello), Bytes.EMPTY);
+                } else if (frame.kind() == Frame.DATA) {
+                    onMessage(ClientCodec.decode(frame.body()));
+                }
+            } catch (WireException e) {
+                throw new AssertionError(e);
+            }
+        }
+
+        private void onMessage(ClientMessage message) throws WireException {
+            if (message instanceof ClientMessage.Routed routed) {
+                if (routed.group() == group && routed.frame().length() > 0) {
+                    onMessage(ClientCodec.decode(routed.frame()));
+                }
+            } else if (message instanceof ClientMessage.Describe request) {
+                List<Contact> contacts = MEMBERS.stream()
+                        .map(id -> new Contact(id, MemoryNetwork.address(id).toString(), 1))
+                        .toList();
+                Register register = Register.founded(Configuration.majority(1, 2, 3));
+                send(new ClientMessage.Description(request.id(), Bytes.EMPTY, member, register, contacts, leader));
+            } else {
+                requests.add(new Request(network.loop.elapsed(), member, message));
+                if (!hung.contains(member)) {
+                    onRequest(message);
+                }
+            }
+        }
+
+        private void onRequest(ClientMessage message) throws WireException {
+            if (message instanceof ClientMessage.Locate request) {
+                send(new ClientMessage.Located(
+                        request.id(), group, MEMBERS, ClientMessage.Presence.RUNS, leader, true));
+            } else if (message instanceof ClientMessage.Submit submit) {
+                onSubmit(submit);
+            } else if (message instanceof ClientMessage.Query query) {
+                onQuery(query);
+            }
+        }
+
+        private void onSubmit(ClientMessage.Submit submit) throws WireException {
+            List<Command> commands = new ArrayList<>();
+            Commands.forEach(submit.commands(), commands::add);
+            Status status = rejection;
+            if (member != leader) {
+                reply(notLeader(submit.id()));
+            } else if (status != null) {
+                reply(new ClientMessage.Results(commands.stream()
+                        .map(command -> new Result(command.session(), command.sequence(), status, Bytes.EMPTY))
+                        .toList()));
+            } else {
+                commands.forEach(command -> proposed.add(new Proposal(this, command)));
+                if (chooses) {
+                    chooseAll();
+                }
+            }
+        }
+
+        private void onQuery(ClientMessage.Query query) {
+            if (query.terms().guarantee().needsLeader() && member != leader) {
+                reply(notLeader(query.id()));
+            } else if (rejection != null) {
+                reply(new ClientMessage.QueryResult(query.id(), rejection, Bytes.EMPTY));
+            } else if (query.known() == Digest.of(Bytes.utf8(state))) {
+                network.loop.schedule(() -> reportUnchanged(query), 5, TimeUnit.SECONDS);
+            } else {
+                reply(new ClientMessage.QueryResult(query.id(), Status.OK, Bytes.utf8(state), 1));
+            }
+        }
+
+        private void reportUnchanged(ClientMessage.Query watch) {
+            if (!hung.contains(member)) {
+                reply(new ClientMessage.QueryResult(watch.id(), Status.UNKNOWN, Bytes.EMPTY));
+            }
+        }
+
+        /** Sends a message of the group. */
+        void reply(ClientMessage message) {
+            Bytes head = ClientCodec.head(message);
+            Bytes body = ClientCodec.body(message);
+            socket.deliver(Frame.DATA, hosted ? ClientCodec.routedHead(group, head, body) : head, body);
+        }
+
+        private void send(ClientMessage message) {
+            socket.deliver(Frame.DATA, ClientCodec.head(message), ClientCodec.body(message));
+        }
+    }
+}

@@ -1,0 +1,145 @@
+package dev.multipaxos.transport.netty;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.multipaxos.Bookmark;
+import dev.multipaxos.Codec;
+import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.wire.ReadTerms;
+import java.time.Duration;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The runtime of a {@link PaxosClient} or a {@link HostClient} with default timeouts, connected to a {@link
+ * ModelCluster}. It runs only while the test runs {@link #loop}. Closing it checks that nothing has leaked.
+ */
+@SuppressWarnings("FutureReturnValueIgnored") // A watch observes its own calls.
+final class SteppedClient implements AutoCloseable {
+
+    enum Kind {
+        PAXOS_CLIENT,
+        HOST_CLIENT
+    }
+
+    static final Duration RETRY_INTERVAL = Duration.ofSeconds(1);
+    static final Duration KEEP_ALIVE_INTERVAL = Duration.ofSeconds(20);
+    static final Duration NO_DEADLINE = Duration.ofDays(1);
+
+    private static final int FRAME_BYTES = 16 << 10;
+
+    final MemoryNetwork network = new MemoryNetwork();
+    final ManualLoop loop = network.loop;
+    final ModelCluster cluster;
+
+    private final CallRoom room = new CallRoom(10_000, 1 << 20);
+    private final String emptyRoom = room.toString();
+    private final Callbacks callbacks = new Callbacks(loop, room::isTaken, () -> {});
+    private final ClientThread.Work runtime;
+    private final Consumer<ClientCall<Object>> add;
+
+    SteppedClient(Kind kind) {
+        this(kind, 1 << 20);
+    }
+
+    SteppedClient(Kind kind, int outboundBytes) {
+        cluster = new ModelCluster(network, kind == Kind.HOST_CLIENT);
+        ClientSettings settings = new ClientSettings(
+                ModelCluster.MEMBERS.stream().map(MemoryNetwork::address).toList(),
+                1,
+                FRAME_BYTES,
+                Duration.ofSeconds(2),
+                RETRY_INTERVAL,
+                KEEP_ALIVE_INTERVAL,
+                null);
+        Resolver resolver = new Resolver("unused"); // Literal addresses need no thread.
+        if (kind == Kind.HOST_CLIENT) {
+            var ofHosts = new HostClientRuntime(settings, network.loops, callbacks, resolver, outboundBytes);
+            runtime = ofHosts;
+            add = call -> ofHosts.add("group", call, call.terms != null && call.terms.isOfLevelReads());
+        } else {
+            var ofNodes = new ClientRuntime<Object>(settings, network.loops, callbacks, resolver, outboundBytes);
+            runtime = ofNodes;
+            add = ofNodes::add;
+        }
+        runtime.start();
+    }
+
+    ClientCall<Object> propose(String command) {
+        return propose(command, NO_DEADLINE);
+    }
+
+    ClientCall<Object> propose(String command, Duration deadline) {
+        return submit(call(null, null, 0, command, deadline));
+    }
+
+    /** Reads at the leader, or with {@code QUORUM} at the nearest member. */
+    ClientCall<Object> read(ReadTerms.Guarantee guarantee, Duration deadline) {
+        return submit(call(new ReadTerms(guarantee), null, 0, "query", deadline));
+    }
+
+    ClientWatch<Object> watch(Consumer<Object> listener) {
+        ClientWatch.Asker<Object> asker = new ClientWatch.Asker<>() {
+            @Override
+            public ClientCall<Object> make(Bookmark seen, long known) {
+                return call(new ReadTerms(ReadTerms.Guarantee.QUORUM), seen, known, "query", NO_DEADLINE);
+            }
+
+            @Override
+            public void send(ClientCall<Object> call) {
+                submit(call);
+            }
+        };
+        ClientWatch<Object> watch = new ClientWatch<>(asker, listener, callbacks);
+        watch.ask();
+        return watch;
+    }
+
+    /** Runs a command to its successful end. {@return how long that took} */
+    Duration execute(String command) {
+        ClientCall<Object> call = propose(command);
+        Duration took = loop.runUntil(call::isDone, Duration.ofMinutes(5));
+        assertThat(call).isCompletedWithValue(command);
+        return took;
+    }
+
+    /** Runs the loop long enough for some round trips, but not for a timeout. */
+    void settle() {
+        loop.runFor(Duration.ofMillis(100));
+    }
+
+    @SuppressWarnings("unchecked") // Every result is a text.
+    private ClientCall<Object> call(
+            @Nullable ReadTerms terms, @Nullable Bookmark seen, long known, String text, Duration deadline) {
+        Bytes payload = Bytes.utf8(text);
+        assertThat(room.enter(payload.length())).as("%s", room).isTrue();
+        Codec<Object> results = (Codec<Object>) (Codec<?>) Codec.utf8();
+        return new ClientCall<>(
+                terms, seen, known, payload, loop.nanoTime() + deadline.toNanos(), results, room, callbacks);
+    }
+
+    private ClientCall<Object> submit(ClientCall<Object> call) {
+        loop.execute(() -> {
+            add.accept(call);
+            runtime.flush();
+            callbacks.run();
+        });
+        return call;
+    }
+
+    /** Fails the pending calls and closes the session, as the client's {@code close()} does first. */
+    void closeSession() {
+        runtime.close(() -> {});
+        callbacks.run();
+    }
+
+    @Override
+    public void close() {
+        settle();
+        closeSession();
+        settle();
+        runtime.hangUp();
+        network.close();
+        assertThat(room).as("the budget of pending calls").hasToString(emptyRoom);
+    }
+}
