@@ -7,6 +7,7 @@ import dev.multipaxos.retry.Backoff;
 import dev.multipaxos.session.ClientSession;
 import dev.multipaxos.wire.ClientMessage;
 import dev.multipaxos.wire.Command;
+import dev.multipaxos.wire.PeerText;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
@@ -204,7 +205,7 @@ final class CommandCalls<R> {
                                         "a copy of the command was void, another may be executed: " + tooFar));
             }
             case REFUSED -> {
-                String why = result.payload().toUtf8();
+                String why = PeerText.oneLine(result.payload().toUtf8());
                 fail(
                         call,
                         onlyTry
@@ -222,7 +223,10 @@ final class CommandCalls<R> {
             case ALREADY_ACKNOWLEDGED ->
                 fail(call, new PaxosException.OutcomeUnknown("the command was executed, but its answer is gone"));
             case QUERY_FAILED ->
-                fail(call, new PaxosException.OutcomeUnknown(result.payload().toUtf8()));
+                fail(
+                        call,
+                        new PaxosException.OutcomeUnknown(
+                                PeerText.oneLine(result.payload().toUtf8())));
             case UNKNOWN -> {
                 call.lost();
                 resend = true;
@@ -259,7 +263,7 @@ final class CommandCalls<R> {
             } else if (result.status() == ClientMessage.Status.STOPPED) {
                 link.leave("it has stopped");
             } else if (result.status() == ClientMessage.Status.REFUSED) {
-                String why = result.payload().toUtf8();
+                String why = PeerText.oneLine(result.payload().toUtf8());
                 waiting.forEach(call -> call.fail(new PaxosException.NotExecuted("no session was opened: " + why)));
                 waiting.clear();
             } else {

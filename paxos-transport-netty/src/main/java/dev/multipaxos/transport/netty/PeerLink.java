@@ -4,6 +4,7 @@ import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.retry.Backoff;
 import dev.multipaxos.spi.Transport.Receiver;
 import dev.multipaxos.spi.Transport.Verdict;
+import dev.multipaxos.wire.PeerText;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInitializer;
@@ -206,7 +207,9 @@ final class PeerLink {
         if (isOver()) {
             return;
         }
-        logOnce(reason, () -> LOG.info("node {} at {} cannot be reached, dialling on: {}", node, to, reason));
+        logOnce(
+                reason,
+                () -> LOG.info("node {} at {} cannot be reached, dialling on: {}", node, to, PeerText.oneLine(reason)));
         redialLater(backOffNanos());
     }
 
@@ -214,7 +217,7 @@ final class PeerLink {
         refused = true;
         logOnce(
                 Connection.alike(channel, reason),
-                () -> LOG.warn("no connection to node {} at {}: {}", node, to, reason));
+                () -> LOG.warn("no connection to node {} at {}: {}", node, to, PeerText.oneLine(reason)));
     }
 
     private void logOnce(String reason, Runnable log) {
@@ -358,7 +361,7 @@ final class PeerLink {
 
         @Override
         void complain(String message) {
-            logOnce(message, () -> LOG.warn("connection to node {}: {}", node, message));
+            logOnce(message, () -> LOG.warn("connection to node {}: {}", node, PeerText.oneLine(message)));
         }
     }
 }

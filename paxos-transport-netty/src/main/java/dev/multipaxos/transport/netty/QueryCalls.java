@@ -3,6 +3,7 @@ package dev.multipaxos.transport.netty;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.retry.Backoff;
 import dev.multipaxos.wire.ClientMessage;
+import dev.multipaxos.wire.PeerText;
 import dev.multipaxos.wire.ReadTerms;
 import dev.multipaxos.wire.ReadTerms.Guarantee;
 import io.netty.util.collection.LongObjectHashMap;
@@ -105,7 +106,8 @@ final class QueryCalls<R> {
                 query.succeed(result.payload(), result.slot());
             }
             case QUERY_FAILED ->
-                query.fail(new PaxosException.QueryFailed(result.payload().toUtf8()));
+                query.fail(new PaxosException.QueryFailed(
+                        PeerText.oneLine(result.payload().toUtf8())));
             case OVERLOADED ->
                 query.fail(new PaxosException.Overloaded(
                         "the member takes no more calls (Limits.pendingCalls, Limits.memoryBytes); try again later"));

@@ -3,6 +3,7 @@ package dev.multipaxos.transport.netty;
 import dev.multipaxos.wire.ClientMessage;
 import dev.multipaxos.wire.Hello;
 import dev.multipaxos.wire.Levels;
+import dev.multipaxos.wire.PeerText;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelInitializer;
 import io.netty.channel.EventLoop;
@@ -285,7 +286,8 @@ final class ServerLink implements ServerConnection.Listener, Route {
     }
 
     @Override
-    public void onTrouble(HostPort server, String what) {
+    public void onTrouble(HostPort server, String problem) {
+        String what = PeerText.oneLine(problem);
         servers.failed(server);
         trouble = server + ": " + what;
         String alike = Connection.alike(dialled == null ? null : dialled.channel(), trouble);
