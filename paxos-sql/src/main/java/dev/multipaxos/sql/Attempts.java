@@ -1,6 +1,7 @@
 package dev.multipaxos.sql;
 
 import dev.multipaxos.PaxosException;
+import dev.multipaxos.retry.Backoff;
 import dev.multipaxos.sql.proto.SqlProto.Answer;
 import dev.multipaxos.sql.proto.SqlProto.Commit;
 import dev.multipaxos.sql.proto.SqlProto.Request;
@@ -21,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 final class Attempts {
     static final int MAX = 50;
     private static final long PAUSE_NANOS = TimeUnit.MICROSECONDS.toNanos(100);
-    private static final int DOUBLED = 9; // times at most: to 50 ms
+    private static final long PAUSE_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(50);
 
     private static final int QUEUED_AFTER = 3; // attempts
     private static final long TURN_MILLIS = 2_000; // to wait for at most: whoever has it may wait for a leader
@@ -119,7 +120,7 @@ final class Attempts {
 
     /** Those who disturb each other come back at different times. */
     private static void pause(int attempt) {
-        long most = PAUSE_NANOS << Math.min(attempt, DOUBLED);
+        long most = Backoff.delay(PAUSE_NANOS, PAUSE_NANOS_MAX, attempt);
         LockSupport.parkNanos(ThreadLocalRandom.current().nextLong(most));
     }
 

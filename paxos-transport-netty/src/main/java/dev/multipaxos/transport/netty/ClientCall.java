@@ -183,11 +183,19 @@ final class ClientCall<R> extends ClientFuture<R> implements NumberedCall, Callb
         }
         R decoded;
         try {
-            decoded = answers.decode(encoded);
+            decoded = decode(encoded);
         } catch (Throwable e) { // the caller's codec, a class that it does not find, for instance: the caller is told
             completeExceptionally(e);
             return;
         }
         complete(decoded);
+    }
+
+    private R decode(Bytes encoded) {
+        try {
+            return answers.decode(encoded);
+        } finally {
+            Thread.interrupted(); // The codec may have left the flag set, which would fail the callback.
+        }
     }
 }

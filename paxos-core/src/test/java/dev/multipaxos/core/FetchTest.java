@@ -1,0 +1,34 @@
+package dev.multipaxos.core;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import org.junit.jupiter.api.Test;
+
+class FetchTest {
+
+    private final Fetch fetch = new Fetch(3, 40);
+
+    /** {@return the ticks until the missing slot is requested, but at most 1,000} */
+    private int ticksUntilRequest() {
+        int ticks = 1;
+        while (!fetch.isDue(7) && ticks < 1_000) {
+            ticks++;
+        }
+        fetch.ask(1, 7);
+        return ticks;
+    }
+
+    @Test
+    void the_timeout_stays_at_its_maximum_after_hundreds_of_duplicate_responses_and_resets_after_catching_up() {
+        for (int duplicates = 0; duplicates < 300; duplicates++) {
+            fetch.ask(1, 7);
+            assertThat(ticksUntilRequest()).isEqualTo((int) Math.min(3 * Math.pow(2, duplicates), 40));
+            fetch.onRepeated();
+        }
+
+        fetch.rest();
+
+        assertThat(fetch.isInVain()).isFalse();
+        assertThat(ticksUntilRequest()).isEqualTo(3);
+    }
+}

@@ -1,0 +1,186 @@
+package dev.multipaxos.runtime.snapshot;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.spi.SnapshotStore;
+import dev.multipaxos.wire.Edge;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.slf4j.LoggerFactory;
+
+/** Reading, fetching and repairing snapshots keep their delays and their resources through hundreds of failures. */
+class SnapshotBackoffTest {
+
+    private static final Logger LOG = (Logger) LoggerFactory.getLogger(Snapshots.class.getPackageName());
+    private static final int FAILURES = 200;
+    private static final long SECOND = 1_000_000_000;
+    private static final int PART = 1_000;
+
+    private final SnapshotsInMemory store = new SnapshotsInMemory();
+    private final SnapshotsInMemory remote = new SnapshotsInMemory();
+    private final NotingHost host = new NotingHost();
+    private long now = -3_600 * SECOND; // The clock may be negative.
+    private long executed;
+    private final SnapshotReceiver receiver =
+            new SnapshotReceiver(3, 1, store, PART, () -> executed, host, now - SECOND);
+
+    /** Each failure would log a stack trace. */
+    @BeforeAll
+    static void silenceLog() {
+        LOG.setLevel(Level.ERROR);
+    }
+
+    @AfterAll
+    static void restoreLog() {
+        LOG.setLevel(null);
+    }
+
+    /** {@return 1, 2, 4 and so on, up to a maximum} */
+    private static int factor(int failures, int max) {
+        return (int) Math.min(Math.pow(2, failures), max);
+    }
+
+    private Edge.SnapshotId offer(long slot, int parts) {
+        SnapshotStore.Id id = remote.put(slot, new byte[parts * PART]);
+        receiver.onOffer(1, new Edge.SnapshotOffer(TransferJob.named(id)), slot, now);
+        return TransferJob.named(id);
+    }
+
+    private void sendPart(Edge.SnapshotId id, int part) {
+        receiver.onChunk(1, new Edge.SnapshotChunk(id, (long) part * PART, Bytes.wrap(new byte[PART])), now);
+    }
+
+    @Test
+    void an_unreadable_snapshot_is_retried_every_64_seconds_and_after_one_second_once_it_was_restored() {
+        SnapshotRetry retry = new SnapshotRetry(1, 1, store, () -> executed, host, now);
+        store.put(20, new byte[100]);
+        store.unread.add(20L);
+        store.unreadable.add(20L);
+
+        for (int failures = 0; failures < FAILURES; failures++) {
+            assertThat(retry.dueNanos() - now).isEqualTo(factor(failures, 64) * SECOND);
+            now = retry.dueNanos();
+            retry.step(now);
+        }
+
+        store.unreadable.clear();
+        retry.step(retry.dueNanos());
+        assertThat(host.toInstall).hasSize(1);
+        executed = 20;
+        now = retry.dueNanos();
+        retry.step(now);
+        retry.begin(now);
+        assertThat(retry.dueNanos() - now).isEqualTo(SECOND);
+    }
+
+    @Test
+    void a_fetch_onto_a_full_disk_is_retried_every_320_seconds_and_after_5_seconds_once_one_has_succeeded() {
+        for (long slot : new long[] {50, 60}) {
+            for (int failures = 0; failures < FAILURES; failures++) {
+                store.full = true;
+                offer(slot, 1);
+                store.full = false;
+                now += factor(failures, 64) * 5L * SECOND - 1;
+                offer(slot, 1);
+                assertThat(receiver.view()).as("after %d failures", failures).isEmpty();
+                now++;
+            }
+
+            sendPart(offer(slot, 1), 0);
+
+            assertThat(host.toInstall).extracting(SnapshotStore.Id::slot).endsWith(slot);
+            receiver.installed(slot);
+        }
+    }
+
+    @Test
+    void a_lost_part_is_requested_every_8_seconds_and_after_one_second_once_a_part_has_arrived() {
+        Edge.SnapshotId id = offer(50, 3);
+
+        for (int failures = 0; failures < FAILURES; failures++) {
+            assertThat(receiver.dueNanos() - now).isEqualTo(factor(failures, 8) * SECOND);
+            now = receiver.dueNanos();
+            receiver.step(now);
+        }
+
+        assertThat(host.said).hasSize(1 + FAILURES);
+        sendPart(id, 0);
+        assertThat(receiver.dueNanos() - now).isEqualTo(SECOND);
+    }
+
+    @Test
+    void hundreds_of_abandoned_fetches_leave_no_writer_open_and_the_window_at_eight_parts() {
+        for (int slot = 1; slot <= FAILURES; slot++) {
+            host.said.clear();
+            Edge.SnapshotId id = offer(slot, 20);
+            for (int part = 0; part < 5; part++) {
+                sendPart(id, part);
+            }
+            assertThat(host.said).hasSize(5 + 8);
+            assertThat(store.openWriters).isOne();
+
+            receiver.onGone(1, new Edge.SnapshotGone(id), now);
+
+            assertThat(store.openWriters).isZero();
+        }
+    }
+
+    @Test
+    void hundreds_of_abandoned_transfers_leave_no_reader_open_and_a_full_transport_is_retried_at_a_steady_rate() {
+        SnapshotSender sender = new SnapshotSender(1, 1, store, new Throttle(1 << 30, now), 1 << 30, 1 << 20, host);
+        Edge.SnapshotId id = TransferJob.named(store.put(50, new byte[20 * PART]));
+
+        for (int transfer = 0; transfer < FAILURES; transfer++) {
+            host.isFull = true;
+            sender.onRequest(3, new Edge.SnapshotRequest(id, 0, PART), now);
+            for (int failures = 0; failures < transfer; failures++) {
+                sender.step(now);
+                assertThat(sender.dueNanos(now) - now).isBetween(1L, SECOND / 10);
+                now = sender.dueNanos(now);
+            }
+            host.isFull = false;
+            sender.step(now);
+            assertThat(host.sent).hasSize(transfer + 1);
+
+            now += SnapshotSender.SILENT_NANOS_MAX;
+            sender.step(now);
+
+            assertThat(store.openReaders).isZero();
+        }
+    }
+
+    @Test
+    void a_failed_repair_is_retried_every_3200_sweeps_and_after_50_once_one_has_succeeded() throws Exception {
+        Past damaged = new Past(Snapshots.View.NONE, 0, 0, 0, 7);
+        SnapshottingNode node = new SnapshottingNode(store, SnapshottingNode.RETENTION, damaged);
+        node.executeUpTo(7);
+
+        failRepairs(node, FAILURES);
+        node.sweep();
+        assertThat(node.taken).containsExactly(7L);
+
+        node.taken.clear();
+        node.executeUpTo(8);
+        node.snapshots().onSnapshotDamaged(7);
+        failRepairs(node, 1);
+        node.sweep();
+        assertThat(node.taken).containsExactly(8L);
+    }
+
+    private void failRepairs(SnapshottingNode node, int count) throws Exception {
+        for (int failures = 0; failures < count; failures++) {
+            store.full = true;
+            node.sweep();
+            store.full = false;
+            for (int sweeps = 50 * factor(failures, 64); sweeps > 0; sweeps--) {
+                node.snapshots().sweep();
+            }
+            node.work();
+            assertThat(node.taken).as("after %d failures", failures).isEmpty();
+        }
+    }
+}

@@ -1,0 +1,35 @@
+package dev.multipaxos.ranges.upkeep;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.multipaxos.PaxosException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+
+class ChoreTest {
+
+    private final Chore chore = new Chore("the chore");
+    private final List<CompletableFuture<?>> attempts = new ArrayList<>();
+
+    private CompletableFuture<?> attempt() {
+        CompletableFuture<?> attempt = new CompletableFuture<>();
+        attempts.add(attempt);
+        return attempt;
+    }
+
+    @Test
+    void work_that_has_failed_or_thrown_hundreds_of_times_is_retried_at_the_next_tick_and_never_overlaps() {
+        for (int failures = 0; failures < 300; failures++) {
+            chore.run(this::attempt);
+            chore.run(this::attempt);
+            assertThat(attempts).hasSize(failures + 1);
+
+            attempts.get(failures).completeExceptionally(new PaxosException.Unavailable("no leader"));
+            chore.run(() -> {
+                throw new PaxosException.Unavailable("still no leader");
+            });
+        }
+    }
+}

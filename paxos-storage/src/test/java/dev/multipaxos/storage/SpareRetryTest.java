@@ -1,0 +1,34 @@
+package dev.multipaxos.storage;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.multipaxos.spi.DiskSpace.Level;
+import org.junit.jupiter.api.Test;
+
+class SpareRetryTest extends SmallSegments {
+
+    @Override
+    FileStorage fresh() {
+        return super.fresh().withSpaceWatermarks(2, 1);
+    }
+
+    @Test
+    void a_segment_that_cannot_be_created_is_still_retried_every_sixteenth_time_after_hundreds_of_failures()
+            throws Exception {
+        write(1, 2);
+        disk.capacity = disk.used() + SEGMENT_BYTES;
+        for (int failures = 0; failures < 200; failures++) {
+            work();
+            for (int i = 0; i < 16; i++) {
+                assertThat(background).isEmpty();
+                storage.idle();
+            }
+            assertThat(background).hasSize(1);
+        }
+
+        disk.capacity *= 1_000;
+        work();
+
+        assertThat(storage.space().level()).isEqualTo(Level.PLENTY);
+    }
+}
