@@ -16,7 +16,7 @@ class SpareRetryTest extends SmallSegments {
     void a_segment_that_cannot_be_created_is_still_retried_every_sixteenth_time_after_hundreds_of_failures()
             throws Exception {
         write(1, 2);
-        disk.capacity = disk.used() + SEGMENT_BYTES;
+        disk.capacity = disk.used() + Fixture.SEGMENT_BYTES;
         for (int failures = 0; failures < 200; failures++) {
             work();
             for (int i = 0; i < 16; i++) {

@@ -32,6 +32,8 @@ import java.util.TreeSet;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.IntFunction;
+import java.util.function.IntUnaryOperator;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -72,6 +74,7 @@ final class SteppedCluster {
     /** A node, its disk and its end of the network. */
     final class Member implements Transport {
         final int id;
+        final List<Bytes> toClients = new ArrayList<>();
         final SimulatedDisk disk;
         final Sum machine;
         final SteppedNode<Long, Long> node;
@@ -113,7 +116,7 @@ final class SteppedCluster {
                             Codec.int64(),
                             Codec.int64(),
                             null,
-                            0),
+                            priorities.applyAsInt(id)),
                     new Wiring() {
                         @Override
                         public TimeSource time() {
@@ -133,7 +136,7 @@ final class SteppedCluster {
             return failure;
         }
 
-        private Receiver receiver() {
+        Receiver receiver() {
             return requireNonNull(receiver);
         }
 
@@ -249,7 +252,8 @@ final class SteppedCluster {
         public boolean send(int peer, Bytes head, Bytes body) {
             Bytes frame = joined(head, body);
             return linked.contains(peer)
-                    && unflushed.add(() -> member(peer).receiver().onPeer(id, frame));
+                    && (loses.test(frame)
+                            || unflushed.add(() -> member(peer).receiver().onPeer(id, frame)));
         }
 
         @Override
@@ -261,7 +265,7 @@ final class SteppedCluster {
 
         @Override
         public boolean sendToClient(long connection, Bytes head, Bytes body) {
-            return false;
+            return toClients.add(joined(head, body));
         }
 
         @Override
@@ -276,6 +280,12 @@ final class SteppedCluster {
         @Override
         public void close() {}
     }
+
+    /** Gives a member its leader priority when it starts. */
+    IntUnaryOperator priorities = id -> 0;
+
+    /** Selects the frames between members that the network loses. */
+    Predicate<Bytes> loses = frame -> false;
 
     private final List<Member> members = new ArrayList<>();
     private final List<String> differences = new ArrayList<>();
