@@ -215,6 +215,7 @@ final class LogCopy {
             return;
         }
         if (next > newest.slot()) {
+            listener.event("WARNING: no member has slot " + next + " any more, so the log waits for a new backup");
             newest = backups.take();
         }
         if (next <= newest.slot()) { // A backup that was running already may be too old; then the next step retries.

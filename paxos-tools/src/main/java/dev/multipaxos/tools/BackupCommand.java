@@ -11,6 +11,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -32,6 +34,7 @@ import picocli.CommandLine.Option;
 final class BackupCommand implements Callable<Integer> {
 
     private static final String STREAM = "-";
+    private static final long CLEANUP_SECONDS = 5;
 
     @Mixin
     private Connection connection;
@@ -102,11 +105,35 @@ final class BackupCommand implements Callable<Integer> {
                 throw new CommandFailed(
                         CommandFailed.USAGE, "--to: " + file + " is there already: name another file, or remove it");
             }
-            BackupResult result = cluster.operate(operator -> operator.backUp(cluster.addresses(), file, options));
+            BackupResult result = write(cluster, file, options);
             warn(result);
             tell(file, result);
         }
         return 0;
+    }
+
+    /** Writes the file. Ctrl-C or SIGTERM interrupts the copy, so that it deletes its unfinished file. */
+    private static BackupResult write(Cluster cluster, Path file, BackupOptions options) {
+        Path parent = file.toAbsolutePath().getParent();
+        if (parent == null || !Files.isDirectory(parent)) {
+            throw new CommandFailed(CommandFailed.USAGE, "--to: the directory " + parent + " does not exist");
+        }
+        Thread copying = Thread.currentThread();
+        CompletableFuture<Boolean> ended = new CompletableFuture<>();
+        Runtime.getRuntime().addShutdownHook(new Thread(() -> {
+            if (!ended.isDone()) {
+                copying.interrupt();
+                ended.completeOnTimeout(false, CLEANUP_SECONDS, TimeUnit.SECONDS)
+                        .join();
+            }
+        }));
+        try {
+            return cluster.operate(operator -> operator.backUp(cluster.addresses(), file, options));
+        } catch (IOException e) {
+            throw new CommandFailed(CommandFailed.FAILED, file + " was not written: " + CommandFailed.text(e));
+        } finally {
+            ended.complete(true);
+        }
     }
 
     private BackupOptions options() {
@@ -117,17 +144,22 @@ final class BackupCommand implements Callable<Integer> {
                         StorageKeys.file(Setting.ofOption("--keys", keys).existingFile()), false));
     }
 
-    private void follow(Cluster cluster, BackupOptions options) throws IOException {
+    private void follow(Cluster cluster, BackupOptions options) {
         if (to.equals(STREAM) || Files.isRegularFile(path())) {
             throw new CommandFailed(CommandFailed.USAGE, "--to: with --follow, '" + to + "' must be a directory");
         }
         Duration interval = Setting.ofOption("--every", every).duration();
         FollowReporter reporter = new FollowReporter(
                 output, Setting.ofOption("--report-every", reportEvery).duration());
-        cluster.operate(operator -> {
-            operator.follow(path(), cluster.addresses(), interval, options, reporter);
-            return 0;
-        });
+        try {
+            cluster.operate(operator -> {
+                operator.follow(path(), cluster.addresses(), interval, options, reporter);
+                return 0;
+            });
+        } catch (IOException e) {
+            throw new CommandFailed(
+                    CommandFailed.FAILED, "the copy to " + path() + " has ended: " + CommandFailed.text(e));
+        }
     }
 
     private Path path() {

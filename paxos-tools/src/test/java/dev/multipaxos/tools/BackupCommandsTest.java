@@ -3,13 +3,19 @@ package dev.multipaxos.tools;
 import static dev.multipaxos.tools.Said.paxos;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.multipaxos.Bookmark;
 import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneId;
 import java.time.ZonedDateTime;
+import java.util.Arrays;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -95,6 +101,108 @@ class BackupCommandsTest {
         Said told = paxos("recover", made, "--keys", path(keys));
         assertThat(told.code()).as(told.err()).isZero();
         assertThat(told.out()).contains("The best is that of node 1");
+    }
+
+    private static void assertPrivate(Path file) throws IOException {
+        if (file.getFileSystem().supportedFileAttributeViews().contains("posix")) {
+            assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(file)))
+                    .endsWith("------");
+        }
+    }
+
+    @Test
+    void an_encrypted_backup_is_private_is_verified_and_restores_only_with_its_key() throws IOException {
+        String file = path(directory.resolve("monday.paxos"));
+        String keys = path(Files.writeString(directory.resolve("keys"), "2026 " + "0123456789abcdef".repeat(4)));
+        try (LiveMembers live = new LiveMembers(directory, 1)) {
+            live.node(1).propose(40L, Duration.ofSeconds(60)).join();
+            Said said = paxos("backup", "--at", live.addresses.get(0), "--to", file, "--keys", keys);
+            assertThat(said.out()).as(said.err()).contains("encrypted with key '2026'");
+        }
+        assertPrivate(Path.of(file));
+        assertThat(paxos("verify", file, "--keys", keys, "--require-encryption").code())
+                .isZero();
+        assertThat(paxos("verify", path(directory), "--json").out()).startsWith("{\"whole\":true,\"files\":[{");
+        assertThat(paxos("restore", file).err()).contains("is encrypted with key '2026'", "--keys");
+        assertThat(paxos("restore", file, "--keys", keys, "--node", "1", "--members", "1=db1:7001")
+                        .code())
+                .as("--to is missing")
+                .isEqualTo(2);
+        String made = path(directory.resolve("made"));
+        Said restored = paxos("restore", file, "--keys", keys, "--node", "1", "--members", "1=db1:7001", "--to", made);
+        assertThat(restored.code()).as(restored.err()).isZero();
+
+        byte[] whole = Files.readAllBytes(Path.of(file));
+        Files.write(Path.of(file), Arrays.copyOf(whole, whole.length - 30));
+        Said cut = paxos("verify", file);
+        assertThat(cut.code()).isOne();
+        assertThat(cut.out()).contains(file, "DAMAGED");
+        assertThat(paxos("restore", file, "--keys", keys).code()).isOne();
+    }
+
+    @Test
+    void a_directory_with_a_damaged_log_restores_only_what_is_explicitly_accepted() throws Exception {
+        Path kept = directory.resolve("kept");
+        Bookmark last = new Bookmark();
+        try (LiveMembers live = new LiveMembers(directory, 1)) {
+            live.node(1).propose(40L, Duration.ofSeconds(60)).join();
+            StringWriter out = new StringWriter();
+            Thread follow = new Thread(() -> Program.commandLine(new Paxos())
+                    .setOut(new PrintWriter(out, true))
+                    .setErr(new PrintWriter(out, true))
+                    .execute(
+                            "backup",
+                            "--follow",
+                            "--json",
+                            "--report-every",
+                            "1ms",
+                            "--at",
+                            live.addresses.get(0),
+                            "--to",
+                            path(kept)));
+            follow.start();
+            awaitOutput(follow, out, "backup of slot");
+            live.node(1).propose(2L, last).join();
+            awaitOutput(follow, out, "\"copiedSlot\":" + last.slot() + ",");
+            follow.interrupt();
+            follow.join();
+        }
+        assertThat(paxos("verify", path(kept)).code()).isZero();
+        assertPrivate(kept);
+        try (DirectoryStream<Path> files = Files.newDirectoryStream(kept, "*.paxos")) {
+            for (Path file : files) {
+                assertPrivate(file);
+                byte[] bytes = Files.readAllBytes(file);
+                bytes[bytes.length - 1] ^= (byte) (file.getFileName().toString().startsWith("log-") ? 1 : 0);
+                Files.write(file, bytes);
+            }
+        }
+        assertThat(paxos("verify", path(kept)).out()).contains(": intact, backup of slot", "is damaged at offset");
+        Said listed = paxos("restore", path(kept));
+        assertThat(listed.code()).isOne();
+        assertThat(listed.out()).contains("INCOMPLETE", "is damaged");
+        String address = LiveMembers.freeAddresses(1).get(0);
+        assertThat(restore(kept, "new", "1", "1=" + address).code()).isOne();
+        assertThat(directory.resolve("new")).doesNotExist();
+        Said accepted = paxos(
+                "restore",
+                path(kept),
+                "--to",
+                path(directory.resolve("new")),
+                "--node",
+                "1",
+                "--members",
+                "1=" + address,
+                "--allow-incomplete");
+        assertThat(accepted.err()).contains("WARNING");
+        assertThat(sum(directory.resolve("new"), address)).isEqualTo(40);
+    }
+
+    private static void awaitOutput(Thread command, StringWriter out, String text) throws InterruptedException {
+        while (command.isAlive() && !out.toString().contains(text)) {
+            command.join(10);
+        }
+        assertThat(out.toString()).contains(text);
     }
 
     private Said restore(Path backup, String to, String node, String members) {

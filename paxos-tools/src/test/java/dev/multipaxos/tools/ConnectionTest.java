@@ -2,16 +2,23 @@ package dev.multipaxos.tools;
 
 import static dev.multipaxos.tools.Said.paxos;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.nio.charset.StandardCharsets.UTF_16BE;
+import static java.nio.charset.StandardCharsets.UTF_16LE;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
+import java.nio.charset.Charset;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -47,11 +54,68 @@ class ConnectionTest {
             value = {
                 "att = a:1 | line 1: there is no setting 'att', but at, key-store",
                 "at a:1 | line 1: 'at a:1' is no setting: write name = value",
+                "%nat = \"a:1 # open | line 2: the value \"a:1 has no closing quote",
                 "at = a:1%n%nat = b:1 | line 3, at was set before, in",
             })
     void what_a_file_has_wrong_is_named_with_its_line(String text, String message) throws IOException {
         Path file = file(String.format(text));
         assertThatThrownBy(() -> SettingsFile.read(file, NAMES)).hasMessageContaining(message);
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            quoteCharacter = '`',
+            value = {
+                "a.p12  # it's ours | a.p12",
+                "a.p12\t# | a.p12",
+                "a#1.p12 | a#1.p12",
+                "\"a #1.p12\" # \"ours\" | a #1.p12",
+                "'a b.p12'# ours | a b.p12",
+                "\u00A0“a.p12” | a.p12",
+            })
+    void a_comment_or_quotes_around_a_value_are_not_part_of_it(String written, String value) throws IOException {
+        for (Charset charset : List.of(UTF_8, UTF_16LE, UTF_16BE)) {
+            Path file = Files.writeString(
+                    directory.resolve("settings"), "\uFEFFat = # none\r\nkey-store = " + written + "\r\n", charset);
+            assertThat(SettingsFile.read(file, NAMES).values())
+                    .map(Setting::value)
+                    .containsExactly(value);
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"at = db1 ; ours", "key-store = a.p12 ; ours\nat = db1:1\npassword-file = settings"})
+    void a_value_that_cannot_be_used_is_named_with_its_line(String text) throws IOException {
+        Said said = paxos("members", "--config", file(text).toString());
+        assertThat(said.code()).isEqualTo(2);
+        assertThat(said.err()).contains("settings, line 1");
+    }
+
+    /** The timeout of the commands is longer than that of the test. */
+    @ParameterizedTest
+    @Timeout(120)
+    @ValueSource(
+            strings = {
+                "status",
+                "safe-to-stop",
+                "members",
+                "members add 4",
+                "transfer",
+                "snapshot 1",
+                "backup",
+                "backup --follow"
+            })
+    void a_command_fails_at_once_when_every_connection_is_refused(String command) throws IOException {
+        List<String> dead = LiveMembers.freeAddresses(2);
+        List<String> words = new ArrayList<>(List.of(command.split(" ", -1)));
+        words.addAll(List.of("--at", String.join(",", dead), "--timeout", "1h"));
+        if (command.startsWith("backup")) {
+            words.addAll(List.of("--to", directory.resolve("backup").toString()));
+        }
+        Said said = paxos(words.toArray(String[]::new));
+        assertThat(said.code()).isEqualTo(3);
+        assertThat(said.err()).contains(dead);
     }
 
     @Test

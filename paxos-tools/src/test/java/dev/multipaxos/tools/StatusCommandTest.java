@@ -46,6 +46,32 @@ class StatusCommandTest {
     }
 
     @Test
+    void one_of_three_members_is_safe_to_stop_and_a_second_is_not() {
+        Said said = ask("safe-to-stop");
+        while (said.code() == 1) { // until all members have caught up
+            said = ask("safe-to-stop");
+        }
+        assertThat(said.out()).startsWith("safe to stop one more of the members [1, 2, 3]");
+        assertThat(ask("safe-to-stop", "1,2").code()).isEqualTo(1);
+        assertThat(ask("safe-to-stop", "9").err()).contains("node 9 is no member");
+
+        live.node(3).close();
+        said = ask("safe-to-stop", "2");
+        assertThat(said.code()).isEqualTo(1);
+        assertThat(said.out()).contains("NOT SAFE", "2 must not be stopped", "3 is unavailable");
+        assertThat(ask("safe-to-stop", "--json").out()).startsWith("{\"safe\":false,\"unsafe\":[{\"id\":1,");
+    }
+
+    @Test
+    void a_change_without_a_quorum_ends_after_the_timeout() {
+        live.node(2).close();
+        live.node(3).close();
+        Said said = paxos("members", "remove", "3", "--at", live.addresses.get(0), "--timeout", "2", "--within", "1h");
+        assertThat(said.code()).isEqualTo(3);
+        assertThat(said.err()).contains("no leader was found", "--again");
+    }
+
+    @Test
     void a_member_is_looked_after() {
         int leader = leader();
         int other = leader % 3 + 1;

@@ -1,0 +1,71 @@
+package dev.multipaxos.operator;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/** Lag and stalls of a continuous backup, with a clock that the test controls. */
+class LagMonitorTest implements FollowListener {
+    private final List<String> events = new ArrayList<>();
+    private FollowStatus last = new FollowStatus(0, 0, Duration.ZERO, "");
+    private long millis;
+    private final LagMonitor monitor = new LagMonitor(
+            () -> millis * 1_000_000, () -> millis, Duration.ofSeconds(10), this, new BackupProgress(5, 0), 5);
+
+    @Override
+    public void event(String message) {
+        events.add(message);
+    }
+
+    @Override
+    public void status(FollowStatus status) {
+        last = status;
+    }
+
+    private void pass(int seconds) {
+        for (int i = 0; i < seconds; i++) {
+            millis += 1_000;
+            monitor.report();
+        }
+    }
+
+    @Test
+    void an_idle_cluster_that_confirms_is_no_stall() {
+        for (int i = 0; i < 100; i++) {
+            monitor.confirmed(5, millis);
+            pass(1);
+        }
+        assertThat(events).isEmpty();
+        assertThat(last).isEqualTo(new FollowStatus(5, 5, Duration.ofSeconds(1), ""));
+    }
+
+    @Test
+    void a_copy_that_stays_below_the_confirmed_slot_is_reported_every_minute_until_it_resumes() {
+        pass(1);
+        monitor.confirmed(9, millis);
+        pass(9);
+        assertThat(events).isEmpty();
+        pass(121);
+        assertThat(events).hasSize(3).allMatch(event -> event.contains("stalled at slot 5"));
+        assertThat(last.lagSlots()).isEqualTo(4);
+        assertThat(last.stall()).contains("slot 9 is chosen");
+        assertThat(monitor.progress()).isEqualTo(new BackupProgress(5, 0));
+
+        monitor.copied(9);
+        monitor.report();
+        assertThat(events).last().asString().contains("resumed");
+        assertThat(last).isEqualTo(new FollowStatus(9, 9, Duration.ofSeconds(130), ""));
+        assertThat(monitor.progress()).isEqualTo(new BackupProgress(9, 1_000));
+    }
+
+    @Test
+    void a_member_that_sends_nothing_and_has_no_quorum_is_a_stall() {
+        monitor.chosen(5);
+        pass(11);
+        assertThat(last.stall()).contains("no quorum confirms");
+        assertThat(last.lag()).isEqualTo(Duration.ofSeconds(11));
+    }
+}
