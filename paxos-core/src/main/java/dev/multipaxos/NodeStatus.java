@@ -155,13 +155,19 @@ public final class NodeStatus extends NodeStatusProperties {
         boolean isSettled();
 
         /** {@return the zone of each member, by id; empty if the cluster counts members and not zones} */
-        Map<Integer, String> zones();
+        default Map<Integer, String> zones() {
+            return Map.of();
+        }
 
         /** {@return how many members, or zones, elect a leader; 0 if the node's library version does not report it} */
-        int phase1();
+        default int phase1() {
+            return 0;
+        }
 
         /** {@return how many members, or zones, choose a value; 0 if the node's library version does not report it} */
-        int phase2();
+        default int phase2() {
+            return 0;
+        }
 
         /** {@return whether this node is a {@linkplain PaxosNode#witness witness}} */
         default boolean isWitness() {

@@ -8,6 +8,7 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Serves the operators' requests to finish a key rotation, one rotation at a time. An operator repeats its request until
@@ -17,15 +18,15 @@ import java.util.function.Function;
 final class KeyRotationRequests {
 
     private final Function<Duration, CompletableFuture<?>> start;
-    private CompletableFuture<?> rotation = CompletableFuture.completedFuture(true);
-    private long token = -1; // requests have none that is negative
+    private @Nullable CompletableFuture<?> rotation; // the last one that was started
+    private long token;
 
     KeyRotationRequests(Function<Duration, CompletableFuture<?>> start) {
         this.start = start;
     }
 
     Operated respond(Operate request) {
-        if (request.slot() != token && rotation.isDone()) {
+        if (rotation == null || (request.slot() != token && rotation.isDone())) {
             token = request.slot();
             rotation = start.apply(Duration.ofMillis(Math.max(1, request.bytes())));
         }
