@@ -90,6 +90,9 @@ class ClientSessionEndTest {
             case QUEUED, REFUSED, SENT, CHOSEN -> {}
         }
         client.loop.runFor(ofMillis(500));
+        if (flight == Flight.REFUSED) {
+            client.loop.runUntil(() -> !call.isAway(), ofMillis(1));
+        }
         assertThat(call).isNotDone();
         assertThat(cluster.executions(COMMAND)).isEqualTo(flight.wasExecuted() ? 1 : 0);
         return call;
@@ -166,6 +169,7 @@ class ClientSessionEndTest {
             ClientCall<Object> call = launch(client, flight);
 
             client.loop.runUntil(call::isDone, DEADLINE);
+            client.settle();
             heal(client);
 
             assertTruthful(client, call);
@@ -275,7 +279,10 @@ class ClientSessionEndTest {
             case 4 -> cluster.chooses = healthy;
             case 5 -> cluster.responds = healthy;
             case 6 -> cluster.rejection = healthy ? null : Status.OVERLOADED;
-            case 7 -> cluster.expireSessions();
+            case 7 -> {
+                cluster.expireSessions();
+                cluster.responds = true; // The client learns of the expiry while earlier responses are missing.
+            }
             case 8 -> cluster.dropProposals();
             case 9 -> cluster.chooseAll();
             case 10 -> cluster.hung.add(member);

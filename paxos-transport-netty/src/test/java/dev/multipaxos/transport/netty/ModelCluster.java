@@ -186,6 +186,7 @@ final class ModelCluster {
     private final class Client implements MemorySocket.Remote {
         private final int member;
         private final MemorySocket socket;
+        private boolean admitted;
 
         Client(int member, MemorySocket socket) {
             this.member = member;
@@ -202,6 +203,7 @@ final class ModelCluster {
                     Hello hello = new Hello.Member(
                             1, 77, 1, member, 0, 5, 1, 0, Bytes.EMPTY, 1, levels, "", 0, Contact.Kind.UNKNOWN, 0, "");
                     socket.deliver(Frame.HELLO, HelloCodec.encode(hello), Bytes.EMPTY);
+                    admitted = true;
                 } else if (frame.kind() == Frame.DATA) {
                     onMessage(ClientCodec.decode(frame.body()));
                 }
@@ -278,6 +280,9 @@ final class ModelCluster {
 
         /** Sends a message of the group. */
         void reply(ClientMessage message) {
+            if (!admitted) {
+                return;
+            }
             Bytes head = ClientCodec.head(message);
             Bytes body = ClientCodec.body(message);
             socket.deliver(Frame.DATA, hosted ? ClientCodec.routedHead(group, head, body) : head, body);
