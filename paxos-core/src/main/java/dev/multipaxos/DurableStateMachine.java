@@ -18,7 +18,9 @@ import org.jspecify.annotations.Nullable;
  * below {@link #durableSlot}, and the slots behind that are executed again.
  *
  * <p>The library's entries are its sessions: opaque keys of at most 17 bytes with values, which must come back at the
- * next start. Only those that a slot has changed come with it.
+ * next start. Only those that a slot has changed come with it. One entry binds the store to the node's data directory,
+ * and the node refuses to start on the store of another directory. The entries differ between members, so {@link
+ * #digest} must not cover them.
  *
  * <p>All methods run on the node's apply thread, or on the starting thread before there is one.
  *
@@ -39,12 +41,20 @@ public interface DurableStateMachine<C, R> extends StateMachine<C, R> {
     long LOST = -1;
 
     /**
+     * What {@link #open} returns if the store holds data from before it was replicated, and no slot yet. The data becomes
+     * the initial state of a new cluster. The node must bootstrap that cluster alone, on an empty data directory; members
+     * that are added later receive the data as a snapshot.
+     */
+    long EXISTING_DATA = -2;
+
+    /**
      * Opens the store; called before every other method, once in a life. What the store holds must be durable when this
      * returns, as {@link #durableSlot} then says: the node may note in its log that it needs nothing before.
      *
      * @param entries takes all entries of the library's that the store holds, in any order
      * @return the last slot that the store holds; 0 if it is new; {@link #LOST} if it is empty, but perhaps should not
-     *     be: then the node gets from the other members what its log has not, and {@link #install}s it
+     *     be: then the node gets from the other members what its log has not, and {@link #install}s it; {@link
+     *     #EXISTING_DATA} if it holds data that no log has produced
      * @throws IOException if the store cannot be read; the node does not start
      */
     long open(Consumer<Entry> entries) throws IOException;

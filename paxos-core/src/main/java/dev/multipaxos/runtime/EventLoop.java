@@ -50,6 +50,7 @@ final class EventLoop implements Job {
         CompletableFuture<?> finishKeyRotation(Duration deadline);
     }
 
+    private final int self;
     private final LoopParts parts;
     private final Driver driver;
     private final Replica replica;
@@ -65,6 +66,7 @@ final class EventLoop implements Job {
     private final MembersWatch members;
     private final MemberChanges changes;
     private final SeedSearch seeds;
+    private final SeedCheck seedCheck;
     private final Silence silence;
     private final Borrower borrower;
     private final Preference preference;
@@ -99,6 +101,7 @@ final class EventLoop implements Job {
             TimeSource time,
             LeaseClock lease,
             Host host) {
+        this.self = settings.node();
         this.parts = parts;
         this.driver = parts.driver();
         this.replica = driver.replica();
@@ -113,11 +116,19 @@ final class EventLoop implements Job {
         this.members = new MembersWatch(settings, identity, parts, lease, clock);
         this.changes = new MemberChanges(settings, identity, parts, leadership, intake.disks(), clock);
         this.silence = new Silence(settings, parts, leadership, clock);
-        this.frames = new MemberFrames(settings, parts, leadership, intake, changes, silence, clock);
+        this.seedCheck = new SeedCheck(settings, identity, parts.handshake()::instanceId);
+        this.frames =
+                new MemberFrames(settings, identity, parts, seedCheck, leadership, intake, changes, silence, clock);
         this.inbox = new Inbox(settings.node(), parts, leadership, intake, frames, changes, clock);
         this.borrower = new Borrower(parts, leadership, clock.nowNanos());
         this.preference = new Preference(settings, parts, leadership, intake, clock.nowNanos());
-        this.seeds = new SeedSearch(settings, identity, parts.addresses().contacts(), mailbox, clock.nowNanos());
+        this.seeds = new SeedSearch(
+                settings,
+                identity,
+                parts.handshake()::instanceId,
+                parts.addresses().contacts(),
+                mailbox,
+                clock.nowNanos());
         parts.clients()
                 .serveBy(
                         changes,
@@ -339,6 +350,7 @@ final class EventLoop implements Job {
     private void sweep(long nowNanos) {
         sweepGroup(nowNanos);
         changes.sweep(nowNanos);
+        seedCheck.sweep(replica.register().isMember(self), nowNanos);
         seeds.sweep(members.isMissingSome(), nowNanos);
         silence.sweep();
         borrower.sweep(nowNanos);

@@ -7,7 +7,10 @@ import dev.multipaxos.core.Replay;
 import dev.multipaxos.runtime.journal.Standing;
 import dev.multipaxos.spi.DurableStorage;
 import dev.multipaxos.spi.StorageException;
+import dev.multipaxos.wire.Pinned;
 import dev.multipaxos.wire.RecordCodec;
+import dev.multipaxos.wire.RestartPoint;
+import dev.multipaxos.wire.RuntimeRecord;
 import dev.multipaxos.wire.WireException;
 import org.jspecify.annotations.Nullable;
 
@@ -21,9 +24,11 @@ final class JournalAtStart implements DurableStorage.RecordVisitor {
     private final Replay replay;
     private final @Nullable StorageException refusal;
     private final boolean restored;
+    private final StoreCheck store;
     private final Standing standing = new Standing();
     private long bytes; // of the slots that were executed
     private long damagedUpTo = -1;
+    private @Nullable RestartPoint restartPoint;
     private boolean voted; // who is not confirmed lets the protocol write nothing, but earlier versions did
 
     /**
@@ -33,8 +38,11 @@ final class JournalAtStart implements DurableStorage.RecordVisitor {
      * @param replay takes the records of the protocol
      * @param refusal is thrown at the first of them; null if this is the storage's cluster
      * @param restored whether the journal begins with what another cluster has chosen: no vote of this storage
+     * @param store compares the records with the state machine's own store
      */
-    JournalAtStart(long beginSlot, Replay replay, @Nullable StorageException refusal, boolean restored) {
+    JournalAtStart(
+            long beginSlot, Replay replay, @Nullable StorageException refusal, boolean restored, StoreCheck store) {
+        this.store = store;
         this.beginSlot = beginSlot;
         this.replay = replay;
         this.refusal = refusal;
@@ -44,6 +52,8 @@ final class JournalAtStart implements DurableStorage.RecordVisitor {
     @Override
     public void damaged(int group, long slotFrom, long slotTo, long promisedRound, int promisedNode) {
         Ballot promised = promisedRound == 0 ? Ballot.ZERO : new Ballot(promisedRound, promisedNode);
+        store.damaged();
+        restartPoint = null; // a later one may be among the lost records
         damagedUpTo = Math.max(damagedUpTo, slotTo);
         voted |= slotTo > 0; // and the confirmation may be among what is lost
         standing.note(new Record.Promised(promised));
@@ -57,12 +67,17 @@ final class JournalAtStart implements DurableStorage.RecordVisitor {
             bytes += body.length();
         }
         if (RecordCodec.isRuntimes(kind)) {
-            standing.note(RecordCodec.decodeRuntimes(kind, body));
+            RuntimeRecord record = RecordCodec.decodeRuntimes(kind, body);
+            standing.note(record);
+            if (record instanceof Pinned peer) {
+                restartPoint = peer.ownRestartPoint();
+            }
         } else {
             if (refusal != null) {
                 throw refusal; // before anything is executed
             }
             Record record = RecordCodec.decode(kind, body);
+            store.check(record);
             voted |= !(record instanceof Record.Installed) && !(restored && isChoice(record));
             standing.note(record);
             replay.record(record);
@@ -76,6 +91,12 @@ final class JournalAtStart implements DurableStorage.RecordVisitor {
     /** {@return what it says that touches no slot} */
     Standing standing() {
         return standing;
+    }
+
+    /** {@return the last restart point; null if there is none, or if a peer was met after it} */
+    @Nullable
+    RestartPoint restartPoint() {
+        return restartPoint;
     }
 
     /** {@return about how much of it lies behind the slot that the state machine began with} */

@@ -366,6 +366,14 @@ final class MemberChanges implements MemberDesk {
                 identity.node(),
                 replica.register(),
                 parts.addresses().contacts(),
-                leadership.leader());
+                leadership.leader(),
+                parts.handshake().instanceId(),
+                isStale());
+    }
+
+    /** A change takes effect α slots after its own, so a node that lags by no more than that knows the members. */
+    private boolean isStale() {
+        return leadership.leader() == 0
+                || replica.knownUpTo() - replica.slotOut() >= settings.limits().alpha();
     }
 }

@@ -5,6 +5,7 @@ import dev.multipaxos.core.Message;
 import dev.multipaxos.core.Replica;
 import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.runtime.loop.NodeSettings;
+import dev.multipaxos.runtime.peer.NodeIdentity;
 import dev.multipaxos.runtime.peer.PeerGate;
 import dev.multipaxos.runtime.peer.Raising;
 import dev.multipaxos.wire.Edge;
@@ -36,12 +37,17 @@ final class MemberFrames implements PeerFrames {
     private final AtomicLong refused = new AtomicLong();
     private final MemberChanges changes;
     private final Silence silence;
+    private final NodeIdentity identity;
+    private final SeedCheck seeds;
+    private final StateSources sources;
     private int sender; // of the frame that is being read
     private boolean wasEdge;
 
     MemberFrames(
             NodeSettings<?, ?> settings,
+            NodeIdentity identity,
             LoopParts parts,
+            SeedCheck seeds,
             Leadership leadership,
             Intake intake,
             MemberChanges changes,
@@ -50,6 +56,9 @@ final class MemberFrames implements PeerFrames {
         this.self = settings.node();
         this.parts = parts;
         this.replica = parts.replica();
+        this.identity = identity;
+        this.seeds = seeds;
+        this.sources = new StateSources(self, replica, parts.handshake(), parts.addresses(), parts.connected());
         this.leadership = leadership;
         this.intake = intake;
         this.changes = changes;
@@ -114,17 +123,40 @@ final class MemberFrames implements PeerFrames {
             return;
         } else if (!parts.founding().isOver() || isTooMuch(message) || !takesPart()) {
             refused.incrementAndGet(); // it is sent again; what waits for disk and state machine stays bounded
-        } else if (mayKeep(message)) {
+        } else if (!sources.admits(envelope.from(), message)) {
+            refused.incrementAndGet();
+        } else if (!replacesFirstSlot(envelope.from(), message) && mayKeep(message)) {
             parts.driver().handle(new Input.Received(envelope.from(), envelope.storageId(), message));
         }
     }
 
     /**
+     * A store may hold data from before slot 1 that the application has not announced. A node that joins such a cluster
+     * therefore begins with a snapshot, and never replays the log from its start.
+     *
+     * @return whether the message would carry slot 1 to such a node, and was handled here instead
+     */
+    private boolean replacesFirstSlot(int from, Message message) {
+        if (message instanceof Message.CatchUpRequest request
+                && request.fromSlot() == 1
+                && parts.apply().isDurable()
+                && !identity.isFounder(from)) {
+            parts.transfers().onMissing(from, 1);
+            return true;
+        }
+        return message instanceof Message.Accept accept
+                && accept.slot() == 1
+                && (parts.apply().isDurable() || parts.apply().isWitness())
+                && !identity.isFounder(self);
+    }
+
+    /**
      * Whoever answers can become a member, and a good one may go for it. So a new node is silent until its disk can
-     * keep something.
+     * keep something, and until its seeds have confirmed the cluster.
      */
     private boolean takesPart() {
-        return !intake.isDiskFull() || replica.register().isMember(self);
+        return (!intake.isDiskFull() && !seeds.isPending())
+                || replica.register().isMember(self);
     }
 
     /** Whether this node can read what a message brings. If it is what raises the levels, others must be able to from now on. */
@@ -192,7 +224,9 @@ final class MemberFrames implements PeerFrames {
     }
 
     private void onSnapshots(int from, Edge edge) {
-        if (edge instanceof Edge.SnapshotOffer offer) {
+        if (edge instanceof Edge.SnapshotOffer && !sources.isTrusted(from)) {
+            refused.incrementAndGet();
+        } else if (edge instanceof Edge.SnapshotOffer offer) {
             long covered = parts.apply().covered();
             parts.transfers().onOffer(from, offer, parts.apply().isWitness() ? covered + 1 : replica.slotOut());
         } else if (edge instanceof Edge.SnapshotRequest request) {

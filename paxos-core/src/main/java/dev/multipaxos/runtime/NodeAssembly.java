@@ -160,7 +160,7 @@ final class NodeAssembly {
                 new Host(),
                 new DiskPace(time, settings.timing().election().toNanos() / 2),
                 hosting == null ? meters : hosting.host().forces());
-        handshake = new Handshake(identity, members);
+        handshake = new Handshake(identity, members, execution.identity()::instanceId);
         addresses = addresses(recovered, members);
         recovered.standing().pinned().forEach(handshake::pinned);
         handshake.require(execution.levels().now());

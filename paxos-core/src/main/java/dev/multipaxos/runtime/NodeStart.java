@@ -71,6 +71,9 @@ public final class NodeStart {
         } finally {
             if (!runs) {
                 machine.failed(executed.get());
+                if (settings.transport() instanceof EarlyTransport early) {
+                    early.close(); // this start has bound its port, to reach the seeds
+                }
             }
             caller.setContextClassLoader(loader);
             if (interrupted) {

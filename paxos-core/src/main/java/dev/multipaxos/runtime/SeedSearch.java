@@ -2,6 +2,7 @@ package dev.multipaxos.runtime;
 
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.runtime.loop.Mailbox;
+import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.runtime.loop.NodeSettings;
 import dev.multipaxos.runtime.peer.Address;
 import dev.multipaxos.runtime.peer.NodeIdentity;
@@ -11,33 +12,30 @@ import dev.multipaxos.wire.ClientCodec;
 import dev.multipaxos.wire.ClientMessage;
 import dev.multipaxos.wire.Contact;
 import dev.multipaxos.wire.FoundingRecordCodec;
+import dev.multipaxos.wire.InstanceId;
 import dev.multipaxos.wire.WireException;
 import java.util.List;
 import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Asks at the addresses that a node was started with who is there, as long as members are missing: all of them may have moved since this node
- * ran last. Where nobody is, the next address is asked at once. Each is asked once in any case, for another cluster may be there. Owned by the
- * event loop.
+ * ran last. Where nobody is, the next address is asked at once. Owned by the event loop.
  */
 final class SeedSearch {
-    private static final Logger LOG = LoggerFactory.getLogger(SeedSearch.class);
+    private static final Logger LOG = NodeLog.of(SeedSearch.class);
 
     private static final long ASK_NANOS = 2_000_000_000;
 
     private final NodeIdentity identity;
-    private final String storage; // for people
+    private final LongSupplier instanceId;
     private final Transport transport;
-    private final Bytes greeting;
     private final Mailbox<Inbox> mailbox;
     private final List<String> seeds;
-    private final Set<String> foreign =
-            ConcurrentHashMap.newKeySet(); // seeds where another cluster is; the transport's
-    private int unasked;
     private long askedNanos;
     private int turn;
     private int left; // of this round
@@ -46,18 +44,17 @@ final class SeedSearch {
     SeedSearch(
             NodeSettings<?, ?> settings,
             NodeIdentity identity,
+            LongSupplier instanceId,
             List<Contact> contacts,
             Mailbox<Inbox> mailbox,
             long nowNanos) {
         this.identity = identity;
-        this.storage = settings.storage().toString();
+        this.instanceId = instanceId;
         this.transport = settings.transport();
-        this.greeting = JoinStart.greeting(settings.group(), 0); // any cluster: so it is heard whose this is
         this.mailbox = mailbox;
         this.seeds = settings.joining() == null
                 ? leftBehind(settings, contacts)
                 : settings.joining().seeds();
-        this.unasked = settings.joining() == null ? 0 : seeds.size();
         this.askedNanos = nowNanos - ASK_NANOS; // at once
     }
 
@@ -75,22 +72,38 @@ final class SeedSearch {
     /** Asks the next one, if it is time and somebody is missing. */
     void sweep(boolean isMissing, long nowNanos) {
         boolean begins = nowNanos - askedNanos >= ASK_NANOS;
-        if (seeds.isEmpty() || !(isMissing || unasked > 0) || !(begins || (inVain && left > 0))) {
+        if (seeds.isEmpty() || !isMissing || !(begins || (inVain && left > 0))) {
             return;
         }
         left = (begins ? seeds.size() : left) - 1;
-        unasked = Math.max(0, unasked - 1);
         inVain = false;
         askedNanos = nowNanos;
         turn = (turn + 1) % seeds.size();
         String seed = seeds.get(turn);
-        transport.ask(seed, greeting, JoinStart.question(), new Transport.Answer() {
+        describe(transport, identity.group(), seed, response -> {
+            if (response != null
+                    && FoundingRecordCodec.clusterId(response.foundingRecord()) == identity.cluster()
+                    && !InstanceId.differ(response.instanceId(), instanceId.getAsLong())) {
+                mailbox.add(new PeerGate.Described(response.contacts()));
+            } else {
+                inVain = true;
+            }
+        });
+    }
+
+    /**
+     * Asks the node at an address for its cluster, whichever that is.
+     *
+     * @param done receives the response, or null if the request failed, on a thread of the transport
+     */
+    static void describe(
+            Transport transport, int group, String address, Consumer<ClientMessage.@Nullable Description> done) {
+        transport.ask(address, JoinStart.greeting(group, 0), JoinStart.question(), new Transport.Answer() {
             @Override
             public void answered(Bytes frame) {
                 try {
-                    if (ClientCodec.decode(frame) instanceof ClientMessage.Description answer) {
-                        hear(seed, answer);
-                    }
+                    done.accept(
+                            ClientCodec.decode(frame) instanceof ClientMessage.Description response ? response : null);
                 } catch (WireException e) {
                     failed(String.valueOf(e.getMessage()));
                 }
@@ -98,30 +111,9 @@ final class SeedSearch {
 
             @Override
             public void failed(String why) {
-                inVain = true;
-                LOG.debug("nobody says where members are: {}", why);
+                LOG.debug("the request for the members at {} failed: {}", address, why);
+                done.accept(null);
             }
         });
-    }
-
-    /** Called by the transport. */
-    private void hear(String seed, ClientMessage.Description answer) {
-        long cluster = FoundingRecordCodec.clusterId(answer.foundingRecord());
-        if (cluster == identity.cluster()) {
-            mailbox.add(new PeerGate.Described(answer.contacts()));
-            return;
-        }
-        inVain = true;
-        if (foreign.add(seed)) {
-            LOG.warn(
-                    "node {}: at {} runs node {} of cluster {}, but {} holds data of cluster {}, and this node is a member there. To have it join the"
-                            + " cluster at that address, start it with an empty directory and a new id",
-                    identity.node(),
-                    seed,
-                    answer.node(),
-                    Long.toHexString(cluster),
-                    storage,
-                    Long.toHexString(identity.cluster()));
-        }
     }
 }

@@ -9,7 +9,6 @@ import dev.multipaxos.runtime.snapshot.Snapshots;
 import dev.multipaxos.spi.SnapshotStore;
 import dev.multipaxos.spi.StorageException;
 import dev.multipaxos.wire.FoundingRecord;
-import java.io.IOException;
 import java.io.UncheckedIOException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -46,11 +45,11 @@ final class StateRestorer {
     /**
      * Does it.
      *
+     * @param opened the result of opening the state machine's own store; 0 if it has none
      * @return where the state machine is then
      * @throws StorageException if neither a snapshot nor the log nor another member has all that it needs
      */
-    StateAtStart restore() throws StorageException {
-        long opened = open();
+    StateAtStart restore(long opened) throws StorageException {
         long held = Math.max(0, opened);
         try {
             if (execution.isDurable() && held >= trimmedUpTo) {
@@ -189,18 +188,5 @@ final class StateRestorer {
 
     private static boolean isUnread(StorageException e) {
         return e.code() == StorageException.Code.IO_FAILED;
-    }
-
-    private long open() throws StorageException {
-        try {
-            return execution.open();
-        } catch (StorageException e) {
-            throw e;
-        } catch (IOException e) {
-            throw new StorageException(
-                    StorageException.Code.IO_FAILED,
-                    "the state machine's own store cannot be opened: " + e.getMessage(),
-                    e);
-        }
     }
 }

@@ -29,7 +29,10 @@ import dev.multipaxos.wire.FoundingRecord;
 import dev.multipaxos.wire.Levels;
 import dev.multipaxos.wire.Pinned;
 import dev.multipaxos.wire.Requirement;
+import dev.multipaxos.wire.RestartPoint;
 import dev.multipaxos.wire.WireException;
+import java.io.IOException;
+import java.util.Iterator;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -49,6 +52,7 @@ final class StorageStart {
     private final SlotExecution slots;
     private final AtomicBoolean executed;
     private final RecordAppender records;
+    private boolean importPending; // the store holds existing data, and has yet to store slot 1
 
     /**
      * Begins.
@@ -91,13 +95,20 @@ final class StorageStart {
         if (other && (trimmedUpTo > 0 || hasSnapshot())) {
             throw founded.refusal(settings.node());
         }
-        StateAtStart begin = restore(trimmedUpTo);
+        executed.set(true); // opening the store or restoring a snapshot may fail half-way
+        long stored = openStore();
+        StoreCheck store =
+                new StoreCheck(settings, founded, opened.storageId(), execution, stored, stored != 0 && hasSnapshot());
+        execution.identity().bindTo(opened.storageId(), founded.cluster());
+        importPending = store.importsData();
+        StateAtStart begin = restore(importPending ? store.slot() : stored, trimmedUpTo);
         Replay replay =
                 new Replay(begin.slot(), trimmedUpTo, execution.members().now(), this::execute);
         FoundingRecord.Origin origin = founded.record().origin();
         JournalAtStart journal = new JournalAtStart(
-                begin.slot(), replay, other ? founded.refusal(settings.node()) : null, origin != null);
+                begin.slot(), replay, other ? founded.refusal(settings.node()) : null, origin != null, store);
         storage.replay(journal);
+        store.finish();
         boolean hasVoted = begin.slot() > 0 || journal.hasVoted();
         if (other && hasVoted) {
             throw founded.refusal(settings.node());
@@ -106,6 +117,7 @@ final class StorageStart {
         Founding founding = hasVoted ? founded : founded.corrected(standing.pinned());
         if (!founding.equals(founded)) {
             foundAnew(founding, standing);
+            execution.identity().bindTo(opened.storageId(), founding.cluster());
             execution.members().foundAnew(ProtocolNumbers.configuration(founding.record()));
         }
         if (founding.record().quorumSystem().equals(FoundingRecord.ZONES)) {
@@ -117,7 +129,11 @@ final class StorageStart {
             checkRestored(origin, begin.slot(), durable.executed());
         }
         checkRepairable(durable);
+        if (importPending) {
+            recordImport(standing);
+        }
         vouchFor(begin.slot(), standing);
+        long lifeId = lifeId(time);
         LOG.info(
                 "node {} opened storage {} for the {}. time{}: began behind slot {}, executed up to slot {}, {} more held, in {} ms",
                 settings.node(),
@@ -134,7 +150,8 @@ final class StorageStart {
                         founding.encoded(),
                         opened.storageId(),
                         opened.bootCount(),
-                        lifeId(time))
+                        lifeId)
+                .restartedAt(restartPoint(journal, opened, lifeId))
                 .reading(Founding.levels(settings, founding.record()))
                 .at(
                         settings.address(),
@@ -222,9 +239,21 @@ final class StorageStart {
         return snapshots.latest(settings.group()) != null || snapshots.onTrial(settings.group()) != null;
     }
 
-    private StateAtStart restore(long trimmedUpTo) throws StorageException {
-        executed.set(true); // should it fail half-way
-        StateAtStart begin = new StateRestorer(settings, founded.record(), execution, trimmedUpTo).restore();
+    private long openStore() throws StorageException {
+        try {
+            return execution.open();
+        } catch (StorageException e) {
+            throw e;
+        } catch (IOException e) {
+            throw new StorageException(
+                    StorageException.Code.IO_FAILED,
+                    "the state machine's own store cannot be opened: " + e.getMessage(),
+                    e);
+        }
+    }
+
+    private StateAtStart restore(long stored, long trimmedUpTo) throws StorageException {
+        StateAtStart begin = new StateRestorer(settings, founded.record(), execution, trimmedUpTo).restore(stored);
         executed.set(begin.slot() > 0);
         Thread.interrupted(); // the application may have left it set, and it would close the files
         return begin;
@@ -232,8 +261,45 @@ final class StorageStart {
 
     private void execute(long slot, Value value) {
         executed.setPlain(true);
+        finishImport();
         slots.execute(slot, value, Outcomes.NONE);
         Thread.interrupted(); // a command may have left it set
+    }
+
+    /**
+     * Records that the store stands for slot 1, as a snapshot would. No journal has a value for that slot, so no node can
+     * rebuild its state from the log alone and miss the data.
+     */
+    private void recordImport(Standing standing) throws StorageException {
+        if (standing.installed() == 0) {
+            recordInstalled(1, standing);
+            storage.sync();
+        }
+        finishImport();
+        LOG.info("node {} uses the existing data in its store as the initial state of the cluster", settings.node());
+    }
+
+    private void finishImport() {
+        if (importPending) {
+            importPending = false;
+            execute(1, Value.NO_OP);
+        }
+    }
+
+    /** Keeps the restart point of an earlier start that met no peer, or else records a new one. */
+    private RestartPoint restartPoint(JournalAtStart journal, DurableStorage.Identity opened, long token)
+            throws StorageException {
+        RestartPoint kept = journal.restartPoint();
+        if (kept != null) {
+            return kept;
+        }
+        RestartPoint point = new RestartPoint(opened.bootCount(), storage.durablePosition(), token);
+        Iterator<Pinned> peers = journal.standing().pinned().iterator();
+        if (peers.hasNext()) { // otherwise no peer remembers an earlier state of this storage
+            records.append(peers.next().carrying(point), journal.standing().promised());
+            storage.sync();
+        }
+        return point;
     }
 
     /** What it has voted for may be chosen by now, though this node has not heard of it. */
@@ -300,8 +366,12 @@ final class StorageStart {
         if (standing.vouchesFor(slot) || (isAlone() && execution.members().now().version() == 0)) {
             return; // always alone, a node has voted for nothing but what is chosen
         }
+        recordInstalled(slot, standing); // becomes durable with the next sync
+    }
+
+    private void recordInstalled(long slot, Standing standing) throws StorageException {
         Record.Installed installed = new Record.Installed(slot);
-        records.append(installed, standing.promised()); // durable with the first that is said behind it
+        records.append(installed, standing.promised());
         standing.note(installed);
     }
 

@@ -198,6 +198,8 @@ public final class ClientCodec {
                     .setFoundingRecord(wrapped(answer.foundingRecord()))
                     .setNode(answer.node())
                     .setLeader(answer.leader())
+                    .setInstanceId(answer.instanceId())
+                    .setStale(answer.stale())
                     .setRegister(wrapped(RegisterCodec.encode(answer.register())));
             answer.contacts().forEach(contact -> proto.addContacts(RegisterCodec.toProto(contact)));
             return new Said(ClientHead.DESCRIPTION_FIELD_NUMBER, proto.build());
@@ -296,7 +298,9 @@ public final class ClientCodec {
                         Head.node("who answers", answer.getNode()),
                         RegisterCodec.decode(Bytes.wrap(answer.getRegister().toByteArray())),
                         RegisterCodec.contacts(answer.getContactsList()),
-                        (int) Head.notNegative("the leader's id", answer.getLeader()));
+                        (int) Head.notNegative("the leader's id", answer.getLeader()),
+                        answer.getInstanceId(),
+                        answer.getStale());
             }
             case ClientHead.WISH_FIELD_NUMBER -> {
                 return new ClientMessage.ChangeMembers(RegisterCodec.wish(Head.readMessage(in, WISH)));

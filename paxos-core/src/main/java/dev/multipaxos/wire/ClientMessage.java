@@ -140,12 +140,28 @@ public sealed interface ClientMessage {
      * @param register what the log says of the members, as far as the member has executed it
      * @param contacts where nodes can be reached
      * @param leader the leader that the member knows of; 0 if none
+     * @param instanceId the member's {@link InstanceId}
+     * @param stale whether the node knows no leader or is still catching up, so that the members may have changed since
      */
-    record Description(long id, Bytes foundingRecord, int node, Register register, List<Contact> contacts, int leader)
+    record Description(
+            long id,
+            Bytes foundingRecord,
+            int node,
+            Register register,
+            List<Contact> contacts,
+            int leader,
+            long instanceId,
+            boolean stale)
             implements ClientMessage {
         /** Freezes the list. */
         public Description {
             contacts = List.copyOf(contacts);
+        }
+
+        /** Creates the response of a version that reports neither an instance id nor staleness. */
+        public Description(
+                long id, Bytes foundingRecord, int node, Register register, List<Contact> contacts, int leader) {
+            this(id, foundingRecord, node, register, contacts, leader, InstanceId.UNKNOWN, false);
         }
 
         /**

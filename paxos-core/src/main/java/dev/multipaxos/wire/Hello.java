@@ -29,6 +29,8 @@ public sealed interface Hello {
      * @param kind as {@link Contact#kind}
      * @param firstChange the first change of the members that it knows of; 0 if none
      * @param zone as {@link Contact#zone}
+     * @param instanceId the sender's {@link InstanceId}
+     * @param restartPoint the sender's restart point; null if an earlier version sends the handshake
      */
     record Member(
             int version,
@@ -46,8 +48,49 @@ public sealed interface Hello {
             int priority,
             Contact.Kind kind,
             long firstChange,
-            String zone)
+            String zone,
+            long instanceId,
+            @Nullable RestartPoint restartPoint)
             implements Hello {
+
+        /** Creates the handshake of a version that sends neither an instance id nor a restart point. */
+        public Member(
+                int version,
+                long cluster,
+                int group,
+                int from,
+                int to,
+                long storageId,
+                long bootCount,
+                long position,
+                Bytes foundingRecord,
+                long lifeId,
+                Levels levels,
+                String address,
+                int priority,
+                Contact.Kind kind,
+                long firstChange,
+                String zone) {
+            this(
+                    version,
+                    cluster,
+                    group,
+                    from,
+                    to,
+                    storageId,
+                    bootCount,
+                    position,
+                    foundingRecord,
+                    lifeId,
+                    levels,
+                    address,
+                    priority,
+                    kind,
+                    firstChange,
+                    zone,
+                    InstanceId.UNKNOWN,
+                    null);
+        }
 
         /** {@return where the sender can be reached, and what it is} */
         public Contact contact() {

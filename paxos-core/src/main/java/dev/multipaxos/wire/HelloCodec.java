@@ -30,28 +30,34 @@ public final class HelloCodec {
     private static Greeting toProto(Hello hello) {
         if (hello instanceof Hello.Member member) {
             Bytes foundation = member.foundingRecord();
+            MemberGreeting.Builder greeting = MemberGreeting.newBuilder()
+                    .setCluster(member.cluster())
+                    .setGroup(member.group())
+                    .setFrom(member.from())
+                    .setTo(member.to())
+                    .setStorageId(member.storageId())
+                    .setBootCount(member.bootCount())
+                    .setPosition(member.position())
+                    .setFoundingRecord(UnsafeByteOperations.unsafeWrap(
+                            foundation.array(), foundation.offset(), foundation.length()))
+                    .setLifeId(member.lifeId())
+                    .setLevel(member.levels().level())
+                    .setVersion(member.levels().version())
+                    .setValueBytesMax(member.levels().valueBytes())
+                    .setFrameBytesMax(member.levels().frameBytes())
+                    .setAddress(member.address())
+                    .setPriority(member.priority())
+                    .setKind(member.kind().number())
+                    .setFirstChange(member.firstChange())
+                    .setZone(member.zone())
+                    .setInstanceId(member.instanceId());
+            RestartPoint restartPoint = member.restartPoint();
+            if (restartPoint != null) {
+                greeting.setRestartPoint(restartPoint.toProto());
+            }
             return Greeting.newBuilder()
                     .setVersion(member.version())
-                    .setMember(MemberGreeting.newBuilder()
-                            .setCluster(member.cluster())
-                            .setGroup(member.group())
-                            .setFrom(member.from())
-                            .setTo(member.to())
-                            .setStorageId(member.storageId())
-                            .setBootCount(member.bootCount())
-                            .setPosition(member.position())
-                            .setFoundingRecord(UnsafeByteOperations.unsafeWrap(
-                                    foundation.array(), foundation.offset(), foundation.length()))
-                            .setLifeId(member.lifeId())
-                            .setLevel(member.levels().level())
-                            .setVersion(member.levels().version())
-                            .setValueBytesMax(member.levels().valueBytes())
-                            .setFrameBytesMax(member.levels().frameBytes())
-                            .setAddress(member.address())
-                            .setPriority(member.priority())
-                            .setKind(member.kind().number())
-                            .setFirstChange(member.firstChange())
-                            .setZone(member.zone()))
+                    .setMember(greeting)
                     .build();
         } else if (hello instanceof Hello.Client client) {
             return Greeting.newBuilder()
@@ -160,6 +166,8 @@ public final class HelloCodec {
                 member.getPriority(),
                 Contact.Kind.of(member.getKind()),
                 member.getFirstChange(),
-                RegisterCodec.zone(PeerText.oneLine(member.getZone())));
+                RegisterCodec.zone(PeerText.oneLine(member.getZone())),
+                member.getInstanceId(),
+                RestartPoint.of(member.getRestartPoint()));
     }
 }

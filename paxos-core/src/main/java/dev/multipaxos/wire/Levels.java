@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * @param level what the library knows: 0 is the first version, 1 knows {@link Command.Kind#RAISE}, 2 changes of the
  *     members and {@link dev.multipaxos.core.Message.TakeOver}, 3 members that have zones, 4 {@link
  *     dev.multipaxos.core.Message.QuorumRead} and reads of a certain age, 5 timers and ended sessions of a state
- *     machine, 6 {@link Edge.CopyDigest}
+ *     machine, 6 {@link Edge.CopyDigest}, 7 the {@link StoreBinding}, which it verifies at startup
  * @param version the application's version, as it says itself
  * @param valueBytes the largest command; 0: as the cluster was founded
  * @param frameBytes the largest frame; 0: as the cluster was founded
@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 public record Levels(int level, int version, int valueBytes, int frameBytes) {
 
     /** What this version of the library knows. */
-    public static final int KNOWN = 6;
+    public static final int KNOWN = 7;
 
     /** What every member can read, whatever its version. */
     public static final Levels NONE = new Levels(0, 0, 0, 0);
@@ -44,6 +44,9 @@ public record Levels(int level, int version, int valueBytes, int frameBytes) {
 
     /** What it takes to compare copies of the state. */
     public static final Levels COPIES = new Levels(6, 0, 0, 0);
+
+    /** A node of this level does not start on the store of another cluster. */
+    public static final Levels BOUND_STORES = new Levels(7, 0, 0, 0);
 
     private static final Parser<CommonProto.Levels> PARSER = Head.parser(CommonProto.Levels.parser());
 

@@ -14,8 +14,28 @@ import org.jspecify.annotations.Nullable;
  * @param bootCount the latest life of it that was seen; 0 if an earlier version wrote this
  * @param position the highest durable journal position of it that was seen; 0 if an earlier version wrote this
  * @param cluster the cluster as whose member it was met; 0 if an earlier version wrote this, which knew only one
+ * @param restartToken the token of the peer's {@link RestartPoint} at that boot count; 0 if it is not known
+ * @param ownRestartPoint the restart point of this storage itself; null in a record that was written on contact
  */
-public record Pinned(int node, long storageId, long bootCount, long position, long cluster) implements RuntimeRecord {
+public record Pinned(
+        int node,
+        long storageId,
+        long bootCount,
+        long position,
+        long cluster,
+        long restartToken,
+        @Nullable RestartPoint ownRestartPoint)
+        implements RuntimeRecord {
+
+    /** Creates a record without restart points. */
+    public Pinned(int node, long storageId, long bootCount, long position, long cluster) {
+        this(node, storageId, bootCount, position, cluster, 0, null);
+    }
+
+    /** {@return the same record, carrying the given restart point of this storage, or none} */
+    public Pinned carrying(@Nullable RestartPoint own) {
+        return new Pinned(node, storageId, bootCount, position, cluster, restartToken, own);
+    }
 
     /**
      * Says this of the only cluster that the storage was ever founded as.
@@ -36,7 +56,7 @@ public record Pinned(int node, long storageId, long bootCount, long position, lo
      * @return the record
      */
     public Pinned in(long id) {
-        return new Pinned(node, storageId, bootCount, position, id);
+        return new Pinned(node, storageId, bootCount, position, id, restartToken, ownRestartPoint);
     }
 
     /**
@@ -54,6 +74,8 @@ public record Pinned(int node, long storageId, long bootCount, long position, lo
                         storageId,
                         Math.max(bootCount, other.bootCount()),
                         Math.max(position, other.position()),
-                        cluster);
+                        cluster,
+                        other.bootCount() > bootCount ? other.restartToken() : restartToken,
+                        ownRestartPoint);
     }
 }

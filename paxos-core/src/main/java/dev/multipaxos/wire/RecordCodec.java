@@ -230,13 +230,18 @@ public final class RecordCodec {
      */
     public static Bytes encode(RuntimeRecord record) {
         if (record instanceof Pinned pinned) {
-            return Head.delimited(PinnedHead.newBuilder()
+            PinnedHead.Builder head = PinnedHead.newBuilder()
                     .setNode(pinned.node())
                     .setStorageId(pinned.storageId())
                     .setBootCount(pinned.bootCount())
                     .setPosition(pinned.position())
                     .setCluster(pinned.cluster())
-                    .build());
+                    .setRestartToken(pinned.restartToken());
+            RestartPoint own = pinned.ownRestartPoint();
+            if (own != null) {
+                head.setOwnRestartPoint(own.toProto());
+            }
+            return Head.delimited(head.build());
         } else if (record instanceof Confirmed confirmed) {
             return Head.delimited(ConfirmedHead.newBuilder()
                     .setStorageId(confirmed.storageId())
@@ -288,7 +293,9 @@ public final class RecordCodec {
                 head.getStorageId(),
                 Head.notNegative("the boot count", head.getBootCount()),
                 Head.notNegative("the journal position", head.getPosition()),
-                head.getCluster());
+                head.getCluster(),
+                head.getRestartToken(),
+                RestartPoint.of(head.getOwnRestartPoint()));
     }
 
     private static Confirmed confirmed(ConfirmedHead head) throws WireException {

@@ -60,7 +60,8 @@ public final class SnapshotCodec {
                     .setLogTimeMillis(header.logTimeMillis())
                     .setWrittenMillis(header.writtenMillis())
                     .setConfigurations(header.configurations())
-                    .setSessions(header.sessions());
+                    .setSessions(header.sessions())
+                    .setInstanceId(header.instanceId());
             if (isRaised) {
                 proto.setLevels(header.levels().toProto());
             }
@@ -119,7 +120,8 @@ public final class SnapshotCodec {
                 Levels.of(header.getLevels()),
                 header.getRegister().isEmpty()
                         ? null
-                        : RegisterCodec.decode(Bytes.wrap(header.getRegister().toByteArray())));
+                        : RegisterCodec.decode(Bytes.wrap(header.getRegister().toByteArray())),
+                header.getInstanceId());
     }
 
     /**

@@ -20,6 +20,7 @@ public sealed interface SnapshotPart {
      * @param sessions how many sessions follow behind these
      * @param levels what all members can read
      * @param register what the log says of the members up to there; null: they are the founders
+     * @param instanceId the {@link InstanceId} of the cluster that wrote it
      */
     record Header(
             long slot,
@@ -28,8 +29,21 @@ public sealed interface SnapshotPart {
             int configurations,
             int sessions,
             Levels levels,
-            @Nullable Register register)
+            @Nullable Register register,
+            long instanceId)
             implements SnapshotPart {
+
+        /** Creates the header of a snapshot whose instance id is unknown. */
+        public Header(
+                long slot,
+                long logTimeMillis,
+                long writtenMillis,
+                int configurations,
+                int sessions,
+                Levels levels,
+                @Nullable Register register) {
+            this(slot, logTimeMillis, writtenMillis, configurations, sessions, levels, register, InstanceId.UNKNOWN);
+        }
 
         /**
          * Begins a snapshot of a cluster whose levels were never raised.

@@ -150,6 +150,7 @@ class ApplierTest {
                 sessions,
                 Levels.NONE,
                 null,
+                0,
                 out -> out.write(Bytes.utf8(state).toArray()));
         try (SnapshotStore.Writer writer = store.create(1, slot)) {
             SnapshotOutput out = new SnapshotOutput(writer, () -> false);

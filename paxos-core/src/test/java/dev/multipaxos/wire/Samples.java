@@ -143,7 +143,8 @@ final class Samples {
     }
 
     ClientMessage.Description description() {
-        return new ClientMessage.Description(anyLong(), bytes(), id(), register(), contacts(), idOrZero());
+        return new ClientMessage.Description(
+                anyLong(), bytes(), id(), register(), contacts(), idOrZero(), anyLong(), random.nextBoolean());
     }
 
     ClientMessage.ChangeMembers clientChange() {
@@ -352,7 +353,14 @@ final class Samples {
     }
 
     Pinned pinned() {
-        return new Pinned(id(), random.nextLong() | 1, number(), number());
+        return new Pinned(
+                id(),
+                random.nextLong() | 1,
+                number(),
+                number(),
+                anyLong(),
+                anyLong(),
+                random.nextBoolean() ? null : restartPoint());
     }
 
     LeaseLimit leaseLimit() {
@@ -388,7 +396,13 @@ final class Samples {
                 random.nextInt(),
                 oneOf(Contact.Kind.values()),
                 random.nextBoolean() ? 0 : random.nextLong(),
-                random.nextBoolean() ? "" : zone());
+                random.nextBoolean() ? "" : zone(),
+                anyLong(),
+                random.nextBoolean() ? null : restartPoint());
+    }
+
+    private RestartPoint restartPoint() {
+        return new RestartPoint(number(), number(), random.nextLong() | 1);
     }
 
     Requirement requirement() {

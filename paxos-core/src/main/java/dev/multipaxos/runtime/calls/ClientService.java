@@ -59,6 +59,7 @@ public final class ClientService {
     private @Nullable MemberDesk desk;
     private @Nullable OperatorDesk operators;
     private Map<Integer, String> told = Map.of(); // where the members are, as clients were told
+    private long toldInstanceId;
 
     /** What it works with. */
     public record Parts(
@@ -94,6 +95,7 @@ public final class ClientService {
         this.outcomes = parts.outcomes();
         this.check = parts.check();
         this.room = parts.room();
+        this.toldInstanceId = execution.identity().instanceId();
     }
 
     /** Says who knows the members, and who works for operators. Before the first frame. */
@@ -307,12 +309,13 @@ public final class ClientService {
 
     /**
      * Tells whoever has asked for the members when there are others, or they are elsewhere: those that a client knows
-     * may all be gone one day. Now and then.
+     * may all be gone one day. Also reports the instance id once it is known. Now and then.
      */
     public void tellMembers() {
         Map<Integer, String> now = members.get();
         MemberDesk by = desk;
-        if (by != null && now != told && !now.equals(told)) {
+        long instanceId = execution.identity().instanceId();
+        if (by != null && (instanceId != toldInstanceId || (now != told && !now.equals(told)))) {
             for (Client client : clients.values()) {
                 if (client.asksForMembers) {
                     outbox.sendToClient(client.id, by.describe(0));
@@ -320,6 +323,7 @@ public final class ClientService {
             }
         }
         told = now;
+        toldInstanceId = instanceId;
     }
 
     /** Tells every client who leads, if it is not this node. */

@@ -13,8 +13,8 @@ import java.util.List;
  */
 public final class AgreedLevels {
 
-    /** The key of the entry in a state machine's own store; there is none until the levels were raised. */
-    private static final Bytes KEY = Bytes.utf8("v");
+    /** The key of the entry in a state machine's own store, which also holds the store's binding. */
+    static final Bytes KEY = Bytes.utf8("v");
 
     private final int node;
     private final Levels own;
@@ -129,9 +129,14 @@ public final class AgreedLevels {
         return others;
     }
 
+    /** {@return whether the store holds the current levels} */
+    boolean areStored() {
+        return stored.equals(agreed);
+    }
+
     /** Adds what the store does not hold yet to the entries that it is given. */
     List<DurableStateMachine.Entry> with(List<DurableStateMachine.Entry> changed) {
-        if (stored.equals(agreed)) {
+        if (areStored()) {
             return changed;
         }
         stored = agreed;

@@ -17,6 +17,7 @@ import org.jspecify.annotations.Nullable;
  * @param sessions the session table
  * @param levels what all members can read
  * @param members what the log says of the members; null: they are the founders
+ * @param instanceId the instance id of the cluster
  * @param application what the state machine captured
  */
 public record CapturedState(
@@ -24,6 +25,7 @@ public record CapturedState(
         SessionTable sessions,
         Levels levels,
         @Nullable Register members,
+        long instanceId,
         Snapshot application) {
 
     /** The slot that the founders decide first. Others are named in the header. */
@@ -40,7 +42,9 @@ public record CapturedState(
     public void writeTo(OutputStream out, FoundingRecord founding, long nowMillis) throws IOException {
         int count = sessions.sessions().size();
         SessionTable.write(
-                new SnapshotPart.Header(slot, sessions.logTimeMillis(), nowMillis, 1, count, levels, members), out);
+                new SnapshotPart.Header(
+                        slot, sessions.logTimeMillis(), nowMillis, 1, count, levels, members, instanceId),
+                out);
         SessionTable.write(new SnapshotPart.Configuration(FOUNDING_SLOT, founding), out);
         sessions.writeTo(out);
         application.writeTo(out);

@@ -43,6 +43,7 @@ public final class Execution<C, R> implements SlotExecution {
     private final AgreedLevels levels;
     private final ChosenMembers members;
     private final @Nullable DurableStateMachine<C, R> durable; // the state machine, if it has a store of its own
+    private final StateIdentity identity = new StateIdentity();
     private final Watches watches = new Watches();
     private final LogEvents events;
     private @Nullable Intervals intervals; // none while a journal is replayed
@@ -87,7 +88,8 @@ public final class Execution<C, R> implements SlotExecution {
     /**
      * Opens the state machine's own store, if it has one. First of all.
      *
-     * @return the last slot that it holds; 0 if it is new, or if there is none; {@link DurableStateMachine#LOST}
+     * @return the last slot that it holds; 0 if it is new, or if there is none; {@link DurableStateMachine#LOST} or
+     *     {@link DurableStateMachine#EXISTING_DATA}
      * @throws IOException if it cannot be read, or does not hold what it was given
      */
     public long open() throws IOException {
@@ -97,10 +99,11 @@ public final class Execution<C, R> implements SlotExecution {
         List<DurableStateMachine.Entry> entries = new ArrayList<>();
         long slot = durable.open(entries::add);
         Thread.interrupted();
-        if (slot < DurableStateMachine.LOST || (slot <= 0 && !entries.isEmpty())) {
+        if (slot < DurableStateMachine.EXISTING_DATA || (slot <= 0 && !entries.isEmpty())) {
             throw new IOException("the state machine's store says that it holds slot " + slot + ", with "
                     + entries.size() + " entries of the library's");
         }
+        identity.storeOpened(slot, entries);
         sessions.restore(members.restore(levels.restore(entries)));
         publish();
         return slot;
@@ -136,9 +139,15 @@ public final class Execution<C, R> implements SlotExecution {
                     value instanceof Value.Reconfigure change ? Levels.of(change.members()) : Levels.MEMBERS);
         }
         if (durable != null) {
-            durable.executed(slot, members.with(levels.with(sessions.takeChanges())));
+            durable.executed(slot, entries(slot, sessions.takeChanges()));
             Thread.interrupted();
         }
+    }
+
+    /** {@return the entries of the sessions, and those of the other parts that the store does not hold yet} */
+    private List<DurableStateMachine.Entry> entries(long slot, List<DurableStateMachine.Entry> ofSessions) {
+        boolean levelsChanged = !levels.areStored();
+        return members.with(identity.with(slot, levels.now(), levels.with(ofSessions), levelsChanged));
     }
 
     private void execute(long slot, Value.Batch chosen, Outcomes outcomes) {
@@ -153,6 +162,8 @@ public final class Execution<C, R> implements SlotExecution {
                 sessions.touchAfterOutage(command.session(), command.acknowledgedBelow());
             } else if (kind != Command.Kind.OPEN) {
                 sessions.touch(command.session());
+            } else {
+                identity.sessionOpened(command.session(), chosen.stampMillis());
             }
         }
         sessions.expire();
@@ -299,7 +310,13 @@ public final class Execution<C, R> implements SlotExecution {
      * @return what later slots do not change
      */
     public CapturedState capture(long slot) {
-        return new CapturedState(slot, sessions.capture(), levels.now(), members.changed(), stateMachine.snapshot());
+        return new CapturedState(
+                slot,
+                sessions.capture(),
+                levels.now(),
+                members.changed(),
+                identity.instanceId(),
+                stateMachine.snapshot());
     }
 
     /**
@@ -320,11 +337,12 @@ public final class Execution<C, R> implements SlotExecution {
         levels.forgetStored();
         members.restore(header.register());
         members.forgetStored();
+        identity.snapshotRestored(header.instanceId());
         try {
             if (durable == null) {
                 stateMachine.restore(in);
             } else {
-                durable.install(header.slot(), members.with(levels.with(sessions.takeAll())), in);
+                durable.install(header.slot(), entries(header.slot(), sessions.takeAll()), in);
             }
         } catch (IOException | RuntimeException e) {
             throw new IllegalStateException(
@@ -436,6 +454,11 @@ public final class Execution<C, R> implements SlotExecution {
     /** {@return what all members can read, and this one} */
     public AgreedLevels levels() {
         return levels;
+    }
+
+    /** {@return the cluster that the state belongs to} */
+    public StateIdentity identity() {
+        return identity;
     }
 
     /** {@return what the log says of the members} */

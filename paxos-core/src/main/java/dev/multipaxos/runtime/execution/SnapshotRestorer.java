@@ -4,6 +4,7 @@ import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.spi.SnapshotStore;
 import dev.multipaxos.spi.StorageException;
 import dev.multipaxos.wire.FoundingRecord;
+import dev.multipaxos.wire.InstanceId;
 import dev.multipaxos.wire.SnapshotCodec;
 import dev.multipaxos.wire.SnapshotPart;
 import dev.multipaxos.wire.WireException;
@@ -205,6 +206,15 @@ public record SnapshotRestorer(SnapshotStore store, FoundingRecord founding, Exe
         SnapshotPart.Header header = SnapshotCodec.readHeader(in);
         if (header.slot() != id.slot()) {
             throw bad(id, "it says that it is of slot " + header.slot(), null);
+        }
+        long own = execution.identity().instanceId();
+        if (InstanceId.differ(header.instanceId(), own)) {
+            throw bad(
+                    id,
+                    "it belongs to another cluster that was bootstrapped with the same configuration: its instance id is "
+                            + Long.toHexString(header.instanceId()) + ", and that of this cluster is "
+                            + Long.toHexString(own),
+                    null);
         }
         for (int i = 0; i < header.configurations(); i++) {
             SnapshotPart.Configuration configuration = SnapshotCodec.readConfiguration(in);

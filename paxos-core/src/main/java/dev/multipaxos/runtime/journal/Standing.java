@@ -56,7 +56,8 @@ public final class Standing {
     public void note(RuntimeRecord record) {
         if (record instanceof Pinned peer) {
             Pinned unnamed = pinned.get(new Peer(0, peer.node()));
-            Pinned latest = peer.atLeast(unnamed).atLeast(pinned.get(new Peer(peer.cluster(), peer.node())));
+            Pinned latest =
+                    peer.carrying(null).atLeast(unnamed).atLeast(pinned.get(new Peer(peer.cluster(), peer.node())));
             if (unnamed != null && unnamed.storageId() == peer.storageId()) {
                 pinned.remove(new Peer(0, peer.node())); // it is said again, with its cluster
             }

@@ -1,5 +1,6 @@
 package dev.multipaxos.runtime.peer;
 
+import dev.multipaxos.wire.PeerText;
 import java.util.Locale;
 import java.util.Set;
 
@@ -46,7 +47,7 @@ public final class Address {
      * @return a sentence that says what to write instead; empty if all is well. Port 0 is well here
      */
     public static String problem(String text) {
-        String named = "address '" + text + "' ";
+        String named = "address '" + PeerText.oneLine(text) + "' ";
         int scheme = text.indexOf("://");
         if (scheme >= 0) {
             return named + "must look like host:port: leave out " + text.substring(0, scheme + 3);
@@ -55,7 +56,7 @@ public final class Address {
         if (!unseen.isEmpty()) {
             return named + unseen;
         }
-        if (text.matches(".*[,;\\s].*")) {
+        if (text.matches("(?s).*[,;\\s].*")) {
             return named + "must be one host:port, without spaces: each member has an address of its own";
         }
         int path = text.indexOf('/');

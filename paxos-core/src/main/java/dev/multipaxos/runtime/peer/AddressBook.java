@@ -1,6 +1,7 @@
 package dev.multipaxos.runtime.peer;
 
 import dev.multipaxos.core.Register;
+import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.spi.Transport;
 import dev.multipaxos.wire.Contact;
 import java.util.Collection;
@@ -11,14 +12,13 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Where nodes can be reached, as far as anybody has said, and whom this node dials. An address is a hint that decides nothing: who answers there
  * proves itself by its greeting. What a node has said in its latest life counts. Owned by the event loop but for {@link #members}.
  */
 public final class AddressBook {
-    private static final Logger LOG = LoggerFactory.getLogger(AddressBook.class);
+    private static final Logger LOG = NodeLog.of(AddressBook.class);
 
     private final int self;
     private final Transport transport;

@@ -2,6 +2,7 @@ package dev.multipaxos.runtime.peer;
 
 import dev.multipaxos.PaxosException.StorageRefused;
 import dev.multipaxos.PaxosException.StorageRefused.Reason;
+import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.wire.Confirmed;
 import dev.multipaxos.wire.Edge;
 import dev.multipaxos.wire.Hello;
@@ -11,7 +12,6 @@ import java.util.TreeSet;
 import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Keeps a storage that was just formatted from voting, promising and campaigning, until more than half of the <i>other</i>
@@ -22,7 +22,7 @@ import org.slf4j.LoggerFactory;
  * of a storage. Owned by the event loop.
  */
 public final class FoundingWait {
-    private static final Logger LOG = LoggerFactory.getLogger(FoundingWait.class);
+    private static final Logger LOG = NodeLog.of(FoundingWait.class);
     private static final long SAY_NANOS = 5_000_000_000L;
     private static final long SAY_NANOS_MAX = 60_000_000_000L;
 

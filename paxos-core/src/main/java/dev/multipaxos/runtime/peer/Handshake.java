@@ -11,13 +11,16 @@ import dev.multipaxos.wire.FoundingRecordCodec;
 import dev.multipaxos.wire.Hello;
 import dev.multipaxos.wire.Hello.Cause;
 import dev.multipaxos.wire.HelloCodec;
+import dev.multipaxos.wire.InstanceId;
 import dev.multipaxos.wire.Levels;
+import dev.multipaxos.wire.PeerText;
 import dev.multipaxos.wire.Pinned;
 import dev.multipaxos.wire.WireException;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -30,9 +33,11 @@ import org.jspecify.annotations.Nullable;
 public final class Handshake {
 
     private final NodeIdentity identity;
+    private final LongSupplier instanceId;
     private final Map<Integer, KnownStorage> storages = new ConcurrentHashMap<>();
     private volatile Register members;
     private boolean borrows; // the loop's: another node of this host judges storages, and writes them down
+    private boolean contactRecorded; // the loop's: the journal shows that a peer was met since the restart point
     private volatile Levels required = Levels.NONE; // changed under this lock, as is what follows
     private volatile Set<Integer> lagging = Set.of(); // the peers that can read less
 
@@ -42,7 +47,8 @@ public final class Handshake {
                 identity,
                 Register.founded(Configuration.majority(identity.founding().members().stream()
                         .mapToInt(FoundingRecord.Founder::node)
-                        .toArray())));
+                        .toArray())),
+                () -> InstanceId.UNKNOWN);
     }
 
     /**
@@ -50,8 +56,11 @@ public final class Handshake {
      *
      * @param identity who this node is
      * @param members what the log says of the members
+     * @param instanceId supplies the current {@link InstanceId}, on any thread
      */
-    public Handshake(NodeIdentity identity, Register members) {
+    public Handshake(NodeIdentity identity, Register members, LongSupplier instanceId) {
+        this.instanceId = instanceId;
+        this.contactRecorded = identity.restartPoint() == null;
         this.identity = identity;
         this.members = members;
     }
@@ -113,7 +122,20 @@ public final class Handshake {
     @Nullable
     public Pinned news(int node) {
         KnownStorage storage = storages.get(node);
-        return storage == null || borrows ? null : storage.news();
+        if (storage == null || borrows) {
+            return null;
+        }
+        Pinned news = storage.news();
+        if (!contactRecorded) { // any record makes the next start set a new restart point
+            contactRecorded = true;
+            return news == null ? storage.pinned() : news;
+        }
+        return news;
+    }
+
+    /** {@return the {@link InstanceId} of this node's state} */
+    public long instanceId() {
+        return instanceId.getAsLong();
     }
 
     /**
@@ -124,7 +146,7 @@ public final class Handshake {
      * @return the greeting
      */
     Hello.Member hello(int node, long position) {
-        return identity.hello(node, position, members.firstChange());
+        return identity.hello(node, position, members.firstChange(), instanceId());
     }
 
     /**
@@ -202,7 +224,7 @@ public final class Handshake {
                     Cause.ANOTHER_STORAGE,
                     member);
         }
-        String problem = known.problem(member.bootCount(), member.lifeId(), member.position());
+        String problem = known.problem(member.bootCount(), member.lifeId(), member.position(), member.restartPoint());
         if (problem != null) {
             return excluded(
                     remote,
@@ -213,7 +235,7 @@ public final class Handshake {
                     Cause.OLD_COPY,
                     member);
         }
-        known.canRead(member.bootCount(), member.levels());
+        known.canRead(member.bootCount(), member.levels(), member.instanceId());
         noteLagging();
         return member.levels().covers(required) // read behind what was noted, as mayRequire reads that behind this
                 ? Verdict.peer(member.from())
@@ -234,6 +256,17 @@ public final class Handshake {
     public Levels levels(int node) {
         KnownStorage storage = storages.get(node);
         return storage == null ? Levels.NONE : storage.levels();
+    }
+
+    /**
+     * {@return whether a peer's state is known to come from this cluster's log} The peer must have verified its store,
+     * and may lack an instance id only if this node does, too.
+     */
+    public boolean hasVerifiedState(int node) {
+        KnownStorage storage = storages.get(node);
+        return storage != null
+                && storage.levels().covers(Levels.BOUND_STORES)
+                && (storage.instanceId() != InstanceId.UNKNOWN || instanceId() == InstanceId.UNKNOWN);
     }
 
     /** {@return whether a peer that was let in before cannot read what is in the log now: nothing is said to it, or heard} */
@@ -329,6 +362,12 @@ public final class Handshake {
                     + " belongs to another cluster that was founded alike: the members there were changed"
                     + " first by " + hex(member.firstChange()) + ", and here by " + hex(members.firstChange())
                     + ". One of the two was founded by an old command on empty directories: stop its nodes";
+        } else if (InstanceId.differ(member.instanceId(), instanceId())) {
+            return "node " + member.from()
+                    + " belongs to another cluster that was bootstrapped with the same configuration:"
+                    + " its instance id is " + hex(member.instanceId()) + ", and that of node " + identity.node()
+                    + " is " + hex(instanceId())
+                    + ". One of the two runs on a data directory of the other cluster: stop that node, and keep its directory";
         } else if (member.from() == identity.node()) {
             return "duplicate node id: it says that it is node " + member.from() + ", with storage "
                     + hex(member.storageId()) + ", and so is this one, with storage " + hex(identity.storageId())
@@ -392,7 +431,7 @@ public final class Handshake {
     }
 
     private Verdict refused(String remote, String problem) {
-        return Verdict.refused("node " + identity.node() + " refuses " + remote + ": " + problem);
+        return Verdict.refused(PeerText.oneLine("node " + identity.node() + " refuses " + remote + ": " + problem));
     }
 
     /**

@@ -2,6 +2,7 @@ package dev.multipaxos.runtime.peer;
 
 import dev.multipaxos.wire.Levels;
 import dev.multipaxos.wire.Pinned;
+import dev.multipaxos.wire.RestartPoint;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,7 +23,9 @@ final class KnownStorage {
     private boolean durable; // this node's disk knows the storage
     private long bootCount; // the latest life that was seen
     private long lifeId; // of that life; 0 if it is not known
+    private long restartToken; // of the restart point in that life; 0 if it is not known
     private Levels levels = Levels.NONE; // what its node can read in that life, as it said last
+    private long instanceId; // from the last handshake in that life
     private long position; // the highest that was seen, in whatever life
     private long positionBefore; // the highest that was seen before the latest life: what it cannot have begun below
     private boolean noted; // somebody was told to write it down
@@ -49,7 +52,10 @@ final class KnownStorage {
         noted = true;
         notedBootCount = Math.max(notedBootCount, pinned.bootCount());
         notedPosition = Math.max(notedPosition, pinned.position());
-        bootCount = Math.max(bootCount, pinned.bootCount());
+        if (pinned.bootCount() > bootCount) {
+            bootCount = pinned.bootCount();
+            restartToken = pinned.restartToken();
+        }
         position = Math.max(position, pinned.position());
     }
 
@@ -60,9 +66,10 @@ final class KnownStorage {
      * @param life which
      * @param id another number in every life, or 0: two lives that are counted alike are those of a storage and a copy
      * @param at its durable position
+     * @param point its restart point; null if it runs an earlier version
      * @return null if that can be; else what this node has seen of it
      */
-    synchronized @Nullable String problem(long life, long id, long at) {
+    synchronized @Nullable String problem(long life, long id, long at, @Nullable RestartPoint point) {
         if (life < bootCount) {
             return "its life " + bootCount + ", and this is life " + life;
         }
@@ -74,6 +81,11 @@ final class KnownStorage {
             return "position " + least + " of its journal, which now ends at " + at;
         }
         if (life > bootCount) {
+            String problem = point == null ? null : problem(point);
+            if (problem != null) {
+                return problem;
+            }
+            restartToken = point == null ? 0 : point.token();
             bootCount = life;
             positionBefore = position;
             lifeId = id;
@@ -85,16 +97,38 @@ final class KnownStorage {
         return null;
     }
 
+    /** A new restart point is set by a later start than any that was seen here, so it cannot lie before one of them. */
+    private @Nullable String problem(RestartPoint point) {
+        if (point.token() == restartToken) {
+            return null;
+        } else if (point.bootCount() <= bootCount) {
+            return restartToken == 0
+                    ? null
+                    : "another life " + bootCount + "; this storage has had no contact since its life "
+                            + (point.bootCount() - 1);
+        }
+        return point.position() < position
+                ? "position " + position + " of its journal, which ended at " + point.position()
+                        + " before its last restarts"
+                : null;
+    }
+
     /** Its node says what it can read, in a life in which {@link #problem} found no fault. */
-    synchronized void canRead(long life, Levels said) {
+    synchronized void canRead(long life, Levels said, long itsInstanceId) {
         if (life == bootCount) { // else it has begun another meanwhile
             levels = said;
+            instanceId = itsInstanceId;
         }
     }
 
     /** {@return what its node can read, as it said last; nothing special if it has said nothing in this node's life} */
     synchronized Levels levels() {
         return levels;
+    }
+
+    /** {@return the instance id in its node's last handshake} */
+    synchronized long instanceId() {
+        return instanceId;
     }
 
     /** A frame of it says how far it is. */
@@ -115,6 +149,6 @@ final class KnownStorage {
 
     /** {@return what is known now} */
     synchronized Pinned pinned() {
-        return new Pinned(node, storageId, bootCount, position, cluster);
+        return new Pinned(node, storageId, bootCount, position, cluster, restartToken, null);
     }
 }

@@ -7,6 +7,8 @@ import dev.multipaxos.wire.FoundingRecord;
 import dev.multipaxos.wire.FoundingRecordCodec;
 import dev.multipaxos.wire.Hello;
 import dev.multipaxos.wire.Levels;
+import dev.multipaxos.wire.RestartPoint;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Who a node is, in one life of its storage.
@@ -20,6 +22,7 @@ import dev.multipaxos.wire.Levels;
  * @param lifeId another number in every life
  * @param levels what it can read
  * @param contact where others reach it, and what it is; without an address if that is where the founding record says
+ * @param restartPoint by which peers judge whether the storage is an old copy; null if they have only the boot count
  */
 public record NodeIdentity(
         int node,
@@ -30,7 +33,8 @@ public record NodeIdentity(
         long bootCount,
         long lifeId,
         Levels levels,
-        Contact contact) {
+        Contact contact,
+        @Nullable RestartPoint restartPoint) {
 
     public static NodeIdentity of(
             int node, FoundingRecord founding, Bytes foundingBytes, long storageId, long bootCount, long lifeId) {
@@ -43,18 +47,27 @@ public record NodeIdentity(
                 bootCount,
                 lifeId,
                 new Levels(Levels.KNOWN, 0, 0, 0),
-                new Contact(node, "", bootCount));
+                new Contact(node, "", bootCount),
+                null);
     }
 
     /** {@return the same, which can be reached there, and is that} */
     public NodeIdentity at(String where, int priority, Contact.Kind kind, String zone) {
         Contact told = new Contact(node, where, bootCount, priority, kind, zone);
-        return new NodeIdentity(node, cluster, founding, foundingBytes, storageId, bootCount, lifeId, levels, told);
+        return new NodeIdentity(
+                node, cluster, founding, foundingBytes, storageId, bootCount, lifeId, levels, told, restartPoint);
     }
 
     /** {@return the same, which can read so much} */
     public NodeIdentity reading(Levels more) {
-        return new NodeIdentity(node, cluster, founding, foundingBytes, storageId, bootCount, lifeId, more, contact);
+        return new NodeIdentity(
+                node, cluster, founding, foundingBytes, storageId, bootCount, lifeId, more, contact, restartPoint);
+    }
+
+    /** {@return the same, with a restart point} */
+    public NodeIdentity restartedAt(RestartPoint point) {
+        return new NodeIdentity(
+                node, cluster, founding, foundingBytes, storageId, bootCount, lifeId, levels, contact, point);
     }
 
     public int group() {
@@ -78,7 +91,7 @@ public record NodeIdentity(
         return new Envelope(cluster, group(), node, to, storageId, bootCount, position);
     }
 
-    Hello.Member hello(int to, long position, long firstChange) {
+    Hello.Member hello(int to, long position, long firstChange, long instanceId) {
         return new Hello.Member(
                 Hello.PROTOCOL_VERSION,
                 cluster,
@@ -95,7 +108,9 @@ public record NodeIdentity(
                 contact.priority(),
                 contact.kind(),
                 firstChange,
-                contact.zone());
+                contact.zone(),
+                instanceId,
+                restartPoint);
     }
 
     /** {@return the largest command where all members can read this much} */

@@ -105,7 +105,7 @@ class ApplierProgressTest {
     private SnapshotStore.Id snapshot(long slot) throws IOException {
         try (SnapshotStore.Writer writer = store.create(1, slot)) {
             SnapshotOutput out = new SnapshotOutput(writer, () -> false);
-            new CapturedState(slot, new Sessions(SessionRules.STANDARD).capture(), Levels.NONE, null, state -> {})
+            new CapturedState(slot, new Sessions(SessionRules.STANDARD).capture(), Levels.NONE, null, 0, state -> {})
                     .writeTo(out, HeapSnapshots.FOUNDING, 77);
             out.finish();
             return writer.commit();

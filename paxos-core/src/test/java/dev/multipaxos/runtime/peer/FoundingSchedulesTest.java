@@ -52,7 +52,7 @@ class FoundingSchedulesTest {
 
         /** Greets another node, which writes down what it must before it says that it knows this storage. */
         void greet(Disk other) {
-            var verdict = other.handshake.judge(0, "there", HelloCodec.encode(identity.hello(other.node, 0, 0)));
+            var verdict = other.handshake.judge(0, "there", HelloCodec.encode(identity.hello(other.node, 0, 0, 0)));
             if (verdict.refusal() != null) {
                 return;
             }

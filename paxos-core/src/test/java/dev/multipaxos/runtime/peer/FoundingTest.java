@@ -47,7 +47,7 @@ class FoundingTest {
         Handshake handshake = new Handshake(identity(1, FOUNDING));
         handshake.pinned(new Pinned(2, 0xb2, 1, 0));
         NodeIdentity stranger = identity(2, FOUNDING.withLimits(999, 4_000));
-        Verdict verdict = handshake.judge(2, "two", HelloCodec.encode(stranger.hello(1, 0, 0)));
+        Verdict verdict = handshake.judge(2, "two", HelloCodec.encode(stranger.hello(1, 0, 0, 0)));
         assertThat(verdict.refusal()).contains("founded differently").doesNotContain("earlier version");
         assertThat(verdict.answer()).as("it is not refused for ever").isEqualTo(Bytes.EMPTY);
     }

@@ -41,7 +41,7 @@ class HandshakeTest {
     }
 
     private static Hello.Member hello(int from, FoundingRecord founding, long storageId) {
-        return identity(from, founding, storageId).hello(1, 0, 0);
+        return identity(from, founding, storageId).hello(1, 0, 0, 0);
     }
 
     private void assertRefused(Verdict verdict, String... parts) {
@@ -89,7 +89,7 @@ class HandshakeTest {
 
     private Verdict judgeLife(long bootCount, long lifeId, long position) {
         NodeIdentity two = NodeIdentity.of(2, FOUNDING, FoundingRecordCodec.encode(FOUNDING), 0xb2, bootCount, lifeId);
-        return judge(0, two.hello(1, position, 0));
+        return judge(0, two.hello(1, position, 0, 0));
     }
 
     private void seen(long position) {
@@ -230,9 +230,9 @@ class HandshakeTest {
     @Test
     void a_stranger_may_become_a_member_if_it_knows_how() {
         NodeIdentity stranger = identity(9, FOUNDING, 0xb2);
-        assertThat(judge(0, stranger.hello(1, 0, 0))).isEqualTo(Verdict.peer(9));
+        assertThat(judge(0, stranger.hello(1, 0, 0, 0))).isEqualTo(Verdict.peer(9));
         assertRefused(
-                judge(0, stranger.reading(new Levels(1, 0, 0, 0)).hello(1, 0, 0)),
+                judge(0, stranger.reading(new Levels(1, 0, 0, 0)).hello(1, 0, 0, 0)),
                 "node 9 is no member of this cluster");
     }
 
@@ -258,14 +258,14 @@ class HandshakeTest {
     void whoever_answers_for_another_or_means_another_is_refused() {
         assertRefused(judge(3, hello(2, FOUNDING, 0xb2)), "node 3 was dialled, but node 2 answers at its address");
         assertRefused(
-                judge(0, identity(2, FOUNDING, 0xb2).hello(3, 0, 0)), "it means to greet node 3", "this is node 1");
+                judge(0, identity(2, FOUNDING, 0xb2).hello(3, 0, 0, 0)), "it means to greet node 3", "this is node 1");
     }
 
     private static Bytes greeting(int node, long storage, long life, Levels levels) {
         NodeIdentity identity = NodeIdentity.of(
                         node, FOUNDING, FoundingRecordCodec.encode(FOUNDING), storage, life, life)
                 .reading(levels);
-        return HelloCodec.encode(identity.hello(1, 0, 0));
+        return HelloCodec.encode(identity.hello(1, 0, 0, 0));
     }
 
     @Test
@@ -349,11 +349,11 @@ class HandshakeTest {
         handshake.follow(changed);
         NodeIdentity two = identity(2, FOUNDING, 0xb2);
         assertRefused(
-                judge(0, two.hello(1, 0, 0x88)),
+                judge(0, two.hello(1, 0, 0x88, 0)),
                 "node 2 belongs to another cluster that was founded alike",
                 "first by 88, and here by 77");
-        assertThat(judge(0, two.hello(1, 0, 0))).as("it may be behind").isEqualTo(Verdict.peer(2));
-        assertThat(judge(0, two.hello(1, 0, 0x77))).isEqualTo(Verdict.peer(2));
+        assertThat(judge(0, two.hello(1, 0, 0, 0))).as("it may be behind").isEqualTo(Verdict.peer(2));
+        assertThat(judge(0, two.hello(1, 0, 0x77, 0))).isEqualTo(Verdict.peer(2));
         assertThat(handshake.hello(2, 5).firstChange()).isEqualTo(0x77);
     }
 

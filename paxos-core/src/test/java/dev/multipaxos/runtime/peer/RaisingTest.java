@@ -45,7 +45,7 @@ class RaisingTest {
     }
 
     private void greets(int node, long life, Levels levels) {
-        Bytes hello = HelloCodec.encode(identity(node, life, levels).hello(1, 0, 0));
+        Bytes hello = HelloCodec.encode(identity(node, life, levels).hello(1, 0, 0, 0));
         assertThat(handshake.judge(node, "", hello).node()).isEqualTo(node);
         connected.add(node);
     }

@@ -93,7 +93,8 @@ final class Lasting {
             runtime.MembersWatch *
             runtime.NodeRuntime changes
             runtime.Preference *
-            runtime.SeedSearch foreign left seeds turn unasked
+            runtime.SeedCheck foreign seeds
+            runtime.SeedSearch left seeds turn
             runtime.journal.Standing contacts
             runtime.peer.AddressBook *
             runtime.peer.FoundingWait agreed silent
@@ -113,6 +114,8 @@ final class Lasting {
             transport.netty.Callbacks taken
             transport.netty.CommandCalls openingFrame
             runtime.MemberFrames refused
+            runtime.KeyRotationRequests token
+            runtime.snapshot.SnapshotJob writes
             runtime.loop.Mailbox draining dropped shares
             runtime.loop.Mailbox$Share draining
             runtime.execution.Applier waitingMax

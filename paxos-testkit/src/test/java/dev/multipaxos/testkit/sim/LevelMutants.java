@@ -23,8 +23,8 @@ final class LevelMutants {
                         "execution/Execution",
                         "VERSION_NOT_IN_SNAPSHOT",
                         "a snapshot does not say what all members can read",
-                        "sessions.capture(), levels.now(), members",
-                        "sessions.capture(), Levels.NONE, members"),
+                        "levels.now(),\n                members.changed()",
+                        "Levels.NONE,\n                members.changed()"),
                 runtime(
                         "execution/AgreedLevels",
                         "VERSION_OF_ITS_OWN",

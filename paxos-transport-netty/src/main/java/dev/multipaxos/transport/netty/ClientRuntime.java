@@ -8,6 +8,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -222,8 +223,24 @@ final class ClientRuntime<R> implements ServerLink.User, ClientThread.Work {
         } else if (changes.isBehind()) {
             flush();
         } else {
-            learn(members.addresses());
+            Map<Integer, HostPort> addresses = learn(members.addresses());
             ofMembers.onDescription(members);
+            if (members.stale() && members.id() != 0 && !ofMembers.isEmpty()) {
+                leaveStale(members, addresses.get(members.leader()));
+            }
+        }
+    }
+
+    /** Moves to the leader, or to any other server. A member that knows no leader is given time to elect one. */
+    private void leaveStale(ClientMessage.Description stale, @Nullable HostPort leader) {
+        if (stale.leader() == link.node()
+                || (stale.leader() == 0 && stale.members().contains(stale.node()))) {
+            return;
+        }
+        if (leader != null && link.servers().prefer(leader)) {
+            link.leave("node " + stale.leader() + " leads now");
+        } else {
+            link.failed("it is still catching up, and may not know the current members");
         }
     }
 

@@ -13,7 +13,8 @@ import java.util.TreeSet;
  * @param addresses where they can be reached, {@code host:port}, by their ids; those of whom nobody has said it are
  *     missing
  * @param leader the id of the leader; 0 if none is known
- * @param settled whether the last change of the members is done: who was removed is not needed any more
+ * @param settled whether the last change of the members is done: who was removed is not needed any more. False
+ *     also if the member knows no leader, and so may have missed a change
  */
 public record MemberList(Set<Integer> members, Map<Integer, String> addresses, int leader, boolean settled) {
     /** Freezes the set and the map, in ascending order. */

@@ -287,8 +287,11 @@ public final class PaxosClient<C, R> implements AutoCloseable {
     /**
      * Asks who the members are, with the client's deadline.
      *
-     * @return what the member says that is connected, whether it leads or not; or {@link PaxosException.Unavailable}, {@link
-     *     PaxosException.Overloaded} or {@link PaxosException.NodeStopped}
+     * <p>The response comes from a node that is in contact with a leader and has caught up. If the connected member knows
+     * no leader for two seconds, the result is its own view, with leader 0 and {@code settled} false.
+     *
+     * @return the members; or {@link PaxosException.Unavailable}, {@link PaxosException.Overloaded} or {@link
+     *     PaxosException.NodeStopped}
      */
     public CompletableFuture<MemberList> listMembers() {
         long id = ThreadLocalRandom.current().nextLong(1, Long.MAX_VALUE);

@@ -19,6 +19,11 @@ final class ServerConnection extends Connection {
         /** {@return the cluster that the client has to do with, or 0 if it does not know yet} */
         long cluster();
 
+        /** {@return why the client must not use a server with this instance id; null if it may} */
+        default @Nullable String instanceProblem(long instanceId) {
+            return null;
+        }
+
         void onAdmitted(ServerConnection connection, Hello.Member member);
 
         void onMessage(ClientMessage message);
@@ -115,7 +120,7 @@ final class ServerConnection extends Connection {
         if (listener.cluster() != 0 && member.cluster() != listener.cluster()) {
             return "it belongs to another cluster than the servers before: check the servers' addresses";
         }
-        return null;
+        return listener.instanceProblem(member.instanceId());
     }
 
     @Override

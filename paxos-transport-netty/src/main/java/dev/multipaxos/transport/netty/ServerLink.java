@@ -80,6 +80,7 @@ final class ServerLink implements ServerConnection.Listener, Route {
     private boolean knowsChanges;
     private boolean knowsReads;
     private long cluster;
+    private KnownInstance instance = new KnownInstance();
     private @Nullable ServerLink beside; // another connection of the same client
     private long notBeforeNanos;
     private boolean withoutTls; // the next time
@@ -107,6 +108,7 @@ final class ServerLink implements ServerConnection.Listener, Route {
 
     /** Both lead to one cluster. */
     void goBeside(ServerLink other) {
+        instance = other.instance;
         beside = other;
         other.beside = this;
     }
@@ -263,12 +265,18 @@ final class ServerLink implements ServerConnection.Listener, Route {
     }
 
     @Override
+    public @Nullable String instanceProblem(long instanceId) {
+        return instance.problem(instanceId);
+    }
+
+    @Override
     public void onAdmitted(ServerConnection connection, Hello.Member member) {
         admitted = connection;
         node = member.from();
         knowsChanges = member.levels().covers(Levels.MEMBERS);
         knowsReads = member.levels().covers(Levels.READS);
         cluster = member.cluster();
+        instance.learn(member.instanceId());
         troublesLogged.clear();
         writeQueue.connected(connection.channel());
         notBeforeNanos = loops.nanoTime();
@@ -277,6 +285,9 @@ final class ServerLink implements ServerConnection.Listener, Route {
 
     @Override
     public void onMessage(ClientMessage message) {
+        if (message instanceof ClientMessage.Description description) {
+            instance.learn(description.instanceId());
+        }
         user.onMessage(message);
     }
 

@@ -1,0 +1,121 @@
+package dev.multipaxos.runtime;
+
+import dev.multipaxos.PaxosException.StorageRefused;
+import dev.multipaxos.runtime.loop.Joining;
+import dev.multipaxos.runtime.loop.NodeLog;
+import dev.multipaxos.runtime.loop.NodeSettings;
+import dev.multipaxos.runtime.peer.NodeIdentity;
+import dev.multipaxos.wire.ClientMessage.Description;
+import dev.multipaxos.wire.FoundingRecord;
+import dev.multipaxos.wire.FoundingRecordCodec;
+import dev.multipaxos.wire.InstanceId;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.function.LongSupplier;
+import org.slf4j.Logger;
+
+/**
+ * Checks that the seeds of a joining node belong to the cluster in its data directory. A node that is not a member stops
+ * if its seeds lead only to another cluster, and takes no part in the protocol while the first requests are pending. A
+ * member only logs a warning, because its cluster may need it.
+ *
+ * <p>Owned by the event loop. Responses arrive on the transport's threads.
+ */
+final class SeedCheck {
+    private static final Logger LOG = NodeLog.of(SeedCheck.class);
+
+    /** The time that a round of requests is given, and the interval between rounds. */
+    private static final long ROUND_NANOS = 2_000_000_000;
+
+    private final NodeSettings<?, ?> settings;
+    private final NodeIdentity identity;
+    private final LongSupplier instanceId;
+    private final List<String> seeds;
+    private final Set<String> awaited = ConcurrentHashMap.newKeySet();
+    private final Map<String, String> foreign = new ConcurrentSkipListMap<>(); // a description of each such seed
+    private volatile boolean confirmed;
+    private boolean pending;
+    private boolean hasAsked;
+    private long askedNanos;
+
+    SeedCheck(NodeSettings<?, ?> settings, NodeIdentity identity, LongSupplier instanceId) {
+        Joining joining = settings.joining();
+        this.settings = settings;
+        this.identity = identity;
+        this.instanceId = instanceId;
+        this.seeds = joining == null ? List.of() : joining.seeds();
+        this.confirmed = seeds.isEmpty() || identity.bootCount() == 1; // a seed has just supplied the cluster
+        this.pending = !confirmed && mayStop();
+    }
+
+    /** A host can hold replicas without being a member of the catalog. */
+    private boolean mayStop() {
+        return identity.group() != FoundingRecord.CATALOG;
+    }
+
+    /** {@return whether the first round of requests has yet to end} */
+    boolean isPending() {
+        return pending && !confirmed;
+    }
+
+    /**
+     * Sends requests when they are due, and evaluates the responses.
+     *
+     * @throws StorageRefused if the node is not a member and its seeds lead only to another cluster
+     */
+    void sweep(boolean isMember, long nowNanos) {
+        boolean isDue = !hasAsked || nowNanos - askedNanos >= ROUND_NANOS;
+        if (hasAsked && (isDue || awaited.isEmpty())) {
+            pending = false;
+            if (!confirmed && !isMember && mayStop() && !foreign.isEmpty()) {
+                throw new StorageRefused(
+                        StorageRefused.Reason.LOST_MEMORY,
+                        "node " + identity.node() + " stops: "
+                                + foreign.values().iterator().next()
+                                + ". Correct the seeds of join(…), or start the node with an empty directory and a new id to"
+                                + " join the cluster that the seeds belong to");
+            }
+        }
+        if (isDue && (!hasAsked || (!confirmed && !isMember && mayStop()))) {
+            hasAsked = true;
+            askedNanos = nowNanos;
+            seeds.stream().filter(awaited::add).forEach(this::ask);
+        }
+    }
+
+    private void ask(String seed) {
+        SeedSearch.describe(settings.transport(), identity.group(), seed, response -> {
+            if (response != null) {
+                judge(seed, response);
+            }
+            awaited.remove(seed);
+        });
+    }
+
+    private void judge(String seed, Description response) {
+        long cluster = FoundingRecordCodec.clusterId(response.foundingRecord());
+        long own = instanceId.getAsLong();
+        if (cluster == identity.cluster() && !InstanceId.differ(response.instanceId(), own)) {
+            // Another node that was given the same wrong seed proves nothing, and neither does this node itself.
+            if (response.node() != identity.node() && response.register().isMember(response.node())) {
+                confirmed = true;
+            }
+            return;
+        }
+        boolean isAlike = cluster == identity.cluster();
+        String problem = "at " + seed + " runs node " + response.node() + " of cluster " + Long.toHexString(cluster)
+                + (isAlike ? ", instance " + Long.toHexString(response.instanceId()) : "") + ", but "
+                + settings.storage()
+                + " holds data of cluster " + Long.toHexString(identity.cluster())
+                + (isAlike ? ", instance " + Long.toHexString(own) : "");
+        if (foreign.put(seed, problem) == null) {
+            LOG.warn(
+                    "node {}: {}. To have it join the cluster at that address, start it with an empty directory and a new id",
+                    identity.node(),
+                    problem);
+        }
+    }
+}

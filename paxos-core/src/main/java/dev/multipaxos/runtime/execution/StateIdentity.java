@@ -1,0 +1,87 @@
+package dev.multipaxos.runtime.execution;
+
+import dev.multipaxos.DurableStateMachine.Entry;
+import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.wire.InstanceId;
+import dev.multipaxos.wire.Levels;
+import dev.multipaxos.wire.StoreBinding;
+import dev.multipaxos.wire.WireException;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Tracks the cluster that the applied state belongs to, and records it in the store of a durable state machine. Owned by
+ * the thread that applies the log; any thread may read {@link #instanceId}.
+ */
+public final class StateIdentity {
+
+    private volatile long instanceId = InstanceId.PENDING;
+    private long storageId; // 0 until bindTo is called
+    private long clusterId;
+    private @Nullable StoreBinding stored;
+
+    /** {@return the {@link InstanceId} of the applied state} */
+    public long instanceId() {
+        return instanceId;
+    }
+
+    /** {@return the binding that the store holds; null if the store is new or was written by an earlier version} */
+    public @Nullable StoreBinding stored() {
+        return stored;
+    }
+
+    /** Sets the storage and the cluster that the store is bound to with the next slot. */
+    public void bindTo(long storage, long cluster) {
+        storageId = storage;
+        clusterId = cluster;
+    }
+
+    void sessionOpened(long token, long stampMillis) {
+        if (instanceId == InstanceId.PENDING) {
+            instanceId = InstanceId.of(token, stampMillis);
+        }
+    }
+
+    /** The state was replaced by a snapshot. A snapshot of an earlier version does not erase a known id. */
+    void snapshotRestored(long itsInstanceId) {
+        if (!InstanceId.isKnown(instanceId)) {
+            instanceId = itsInstanceId;
+        }
+        stored = null;
+    }
+
+    /** Reads the binding from the entries of a store that holds the given slot. */
+    void storeOpened(long slot, List<Entry> entries) throws WireException {
+        for (Entry entry : entries) {
+            Bytes value = entry.value();
+            if (value != null && entry.key().equals(AgreedLevels.KEY)) {
+                stored = StoreBinding.decode(value);
+            }
+        }
+        StoreBinding binding = stored;
+        if (binding == null) {
+            instanceId = entries.isEmpty() ? InstanceId.PENDING : InstanceId.UNKNOWN;
+        } else if (binding.instanceId() == InstanceId.PENDING && binding.slot() != slot) {
+            instanceId = InstanceId.UNKNOWN; // an earlier version has applied slots since, perhaps the first session
+        } else {
+            instanceId = binding.instanceId();
+        }
+    }
+
+    /** Adds the binding to the entries of a slot, unless the store holds it already and the slot keeps it. */
+    List<Entry> with(long slot, Levels levels, List<Entry> changed, boolean levelsChanged) {
+        StoreBinding binding = stored;
+        long id = instanceId;
+        boolean isCurrent = binding != null && binding.instanceId() == id && id != InstanceId.PENDING;
+        if (storageId == 0 || (isCurrent && !levelsChanged)) {
+            return changed;
+        }
+        binding = new StoreBinding(storageId, clusterId, id, slot);
+        stored = binding;
+        List<Entry> all = new ArrayList<>(changed);
+        all.removeIf(entry -> entry.key().equals(AgreedLevels.KEY));
+        all.add(new Entry(AgreedLevels.KEY, binding.encode(levels)));
+        return all;
+    }
+}
