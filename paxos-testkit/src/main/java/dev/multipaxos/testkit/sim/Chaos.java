@@ -39,7 +39,10 @@ final class Chaos {
             Fault.TWIN,
             Fault.PAUSE,
             Fault.CLOCK_JUMP,
-            Fault.NEW_MEMBERS);
+            Fault.NEW_MEMBERS,
+            Fault.FOREIGN_STORE,
+            Fault.FOREIGN_DIRECTORY,
+            Fault.FOREIGN_JOINER);
 
     private static final List<Class<? extends Message>> LATE_KINDS = List.of(
             Message.Promise.class,
@@ -150,6 +153,8 @@ final class Chaos {
             case WIPED_DISK -> simulation.strangers().wipe(node);
             case OLD_DISK -> simulation.strangers().restoreOldCopy(node, random.split());
             case TWIN -> simulation.strangers().startTwin(node, random.split());
+            case FOREIGN_STORE, FOREIGN_DIRECTORY, FOREIGN_JOINER ->
+                simulation.foreignState().strike(fault, node, random);
             case PAUSE -> node.pauseUntil(simulation.now() + duration());
             case CLOCK_JUMP -> node.clock().setWallClock(random.nextInt(40_000) - 20_000);
             case NEW_MEMBERS -> simulation.changes().strike(node, random);

@@ -61,7 +61,7 @@ public enum Fault {
     LYING_PAGE_CACHE,
     /** A node's disk is wiped, and the node started on it: it must be refused, and is lost. */
     WIPED_DISK,
-    /** A node comes back on an older copy of its disk: it must be refused, and is lost. */
+    /** A node comes back on an older copy of its disk, perhaps after failed starts: it must be refused, and is lost. */
     OLD_DISK,
     /** A second process comes under a node's id, with an empty directory or an older copy of the disk: it must be refused, the node goes on. */
     TWIN,
@@ -86,7 +86,18 @@ public enum Fault {
     /** The last of the founders is a witness. No fault either. */
     WITNESS,
     /** Members have zones, and these are counted. No fault either. */
-    ZONES;
+    ZONES,
+    /** A member or a joining node is started on the store of another cluster, ahead or behind: the start must fail. */
+    FOREIGN_STORE,
+    /** A directory of another cluster that was bootstrapped alike, ahead or behind, connects: it must be refused. */
+    FOREIGN_DIRECTORY,
+    /** A joining node of an earlier version claims and offers the state of another cluster: no node may accept it. */
+    FOREIGN_JOINER;
+
+    /** {@return whether it brings the state of another cluster} */
+    boolean isForeign() {
+        return this == FOREIGN_STORE || this == FOREIGN_DIRECTORY || this == FOREIGN_JOINER;
+    }
 
     /** {@return whether a disk is no longer what was written to it, and does not say so} */
     boolean isDamage() {

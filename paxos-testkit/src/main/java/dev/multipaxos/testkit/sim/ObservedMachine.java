@@ -39,6 +39,7 @@ final class ObservedMachine implements StateMachine<Bytes, Bytes>, StateMachineW
     private long hash;
     private boolean restored; // in this life
     private boolean applied; // the last command, not a repeat of it
+    private boolean openedSession;
     private final boolean usesEvents;
     private boolean fired; // a timer, in this slot
     private int sessionsEnded; // that it was told of in this slot
@@ -125,6 +126,7 @@ final class ObservedMachine implements StateMachine<Bytes, Bytes>, StateMachineW
             observer.hit(Situation.REPEAT_ANSWERED);
         }
         applied = false;
+        openedSession |= command.kind() == Command.Kind.OPEN || status == Status.OK;
         hash = Simulation.mix(
                 hash,
                 command.session() ^ command.sequence() << 48,
@@ -179,6 +181,11 @@ final class ObservedMachine implements StateMachine<Bytes, Bytes>, StateMachineW
     /** {@return the last slot that is executed} */
     long slot() {
         return slot;
+    }
+
+    /** {@return whether a command of this life has shown that the applied log opens a session} */
+    boolean hasOpenedSession() {
+        return openedSession;
     }
 
     /** {@return whether it comes from a snapshot} */

@@ -87,6 +87,10 @@ final class SimulatedNode {
         disk.behave(swarm, random);
     }
 
+    Simulation simulation() {
+        return simulation;
+    }
+
     int id() {
         return id;
     }
@@ -99,6 +103,11 @@ final class SimulatedNode {
     /** With {@link Codec#bytes} the loop checks what others propose; with any other a thread does. */
     private Codec<Bytes> commands() {
         return id % 3 == 0 ? Codec.bytes() : Codec.of(Bytes::toArray, Bytes::wrap);
+    }
+
+    /** {@return how often its limits were raised} */
+    int upgrades() {
+        return upgrades;
     }
 
     int life() {
@@ -454,6 +463,7 @@ final class SimulatedNode {
             return;
         }
         confirmed |= node.isConfirmed();
+        simulation.foreignState().checkProgress(this);
         check(!(replica.isLeader() && swarm.isWitness(id)), () -> "witness: " + this + " leads");
         boolean hadReason = hasReasonToLead;
         hasReasonToLead = replica.register().mustLead(id) || replica.isHandingOver(); // that is over in the next turn

@@ -133,6 +133,11 @@ final class SimulatedTransport implements Transport {
     public boolean send(int peer, Bytes head, Bytes body) {
         Message message = saying;
         saying = null;
+        if (message == null && node.simulation().foreignState().isJoiner(peer)) {
+            Checks.check(
+                    !(edge(frame(head, body)) instanceof Edge.SnapshotRequest),
+                    () -> "foreign state: " + node + " fetches the snapshot of a node that is not a member");
+        }
         if (!links.contains(peer)) {
             return false;
         }
@@ -154,6 +159,17 @@ final class SimulatedTransport implements Transport {
     }
 
     private void noticeRepeat(int peer, Bytes frame) {
+        if (edge(frame) instanceof Edge.SnapshotChunk part) {
+            Edge.SnapshotChunk before = parts.put(peer, part);
+            if (before != null && before.id().equals(part.id()) && part.offset() <= before.offset()) {
+                node.observer().hit(Situation.TRANSFER_RESUMED);
+            }
+        }
+    }
+
+    /** {@return the content of a frame; null if it is a message of the protocol} */
+    private static @Nullable Edge edge(Bytes frame) {
+        List<Edge> found = new ArrayList<>();
         try {
             PeerCodec.decode(frame, new PeerFrames() {
                 @Override
@@ -161,17 +177,13 @@ final class SimulatedTransport implements Transport {
 
                 @Override
                 public void onEdge(Envelope envelope, Edge edge) {
-                    if (edge instanceof Edge.SnapshotChunk part) {
-                        Edge.SnapshotChunk before = parts.put(peer, part);
-                        if (before != null && before.id().equals(part.id()) && part.offset() <= before.offset()) {
-                            node.observer().hit(Situation.TRANSFER_RESUMED);
-                        }
-                    }
+                    found.add(edge);
                 }
             });
         } catch (WireException e) {
             throw new AssertionError("what a node sends cannot be read: " + e, e);
         }
+        return found.isEmpty() ? null : found.get(0);
     }
 
     /** {@return a frame as it arrives} */

@@ -43,6 +43,7 @@ public final class Simulation {
     private final List<SimulatedNode> nodes = new ArrayList<>();
     private final MemberChanges changes;
     private final Strangers strangers;
+    private final ForeignStateFaults foreignState;
     private final Chaos chaos;
     private final Clients clients;
     private final Observer observer;
@@ -98,6 +99,7 @@ public final class Simulation {
         }
         this.changes = new MemberChanges(this, swarm, witness);
         this.strangers = new Strangers(this, swarm, witness);
+        this.foreignState = new ForeignStateFaults(this, swarm);
         this.chaos = new Chaos(this, swarm, config, random.split(), network);
         this.clients = new Clients(this, swarm, random.split(), witness, config.commandsMax());
         this.restarts = random.split();
@@ -256,6 +258,10 @@ public final class Simulation {
 
     Strangers strangers() {
         return strangers;
+    }
+
+    ForeignStateFaults foreignState() {
+        return foreignState;
     }
 
     SimulatedNetwork network() {

@@ -175,5 +175,11 @@ public enum Situation {
     /** A start found less than was appended: a tail that was not forced is gone, and cut. */
     TAIL_LOST,
     /** A start found records that had never been forced. */
-    TAIL_KEPT
+    TAIL_KEPT,
+    /** A node refused to start on the store of another cluster. */
+    FOREIGN_STORE_REFUSED,
+    /** A node refused a peer that runs on a directory of another cluster that was bootstrapped alike. */
+    FOREIGN_DIRECTORY_REFUSED,
+    /** An old copy of a disk was started many times without reaching a peer. */
+    OLD_COPY_STARTED_OFTEN
 }

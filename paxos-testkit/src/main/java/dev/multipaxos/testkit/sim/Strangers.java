@@ -3,11 +3,15 @@ package dev.multipaxos.testkit.sim;
 import static dev.multipaxos.testkit.sim.Checks.check;
 
 import dev.multipaxos.core.Register;
+import dev.multipaxos.wire.Hello;
+import dev.multipaxos.wire.HelloCodec;
 import dev.multipaxos.wire.Pinned;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.SplittableRandom;
 import java.util.function.Consumer;
 
@@ -22,15 +26,20 @@ import java.util.function.Consumer;
 final class Strangers {
 
     private static final int LIVES_BEHIND = 2; // a copy's next life is below what others know
+    private static final int STARTS_BEYOND = 20;
     private static final int LOOKS_MAX = 50;
 
     /** What was on a node's disk in one of its lives. */
     private record Copy(SimulatedDisk disk, long life) {}
 
+    /** A copy that was taken in {@code life}, and meets peers in {@code firstContact} with this restart token. */
+    private record Inflated(long life, long firstContact, long token) {}
+
     private final Simulation simulation;
     private final Swarm swarm;
     private final Witness witness;
     private final Map<Integer, Copy> copies = new HashMap<>(); // by node
+    private final Map<Integer, Inflated> inflated = new HashMap<>(); // by node
     private final List<SimulatedNode> twins = new ArrayList<>();
 
     Strangers(Simulation simulation, Swarm swarm, Witness witness) {
@@ -104,7 +113,7 @@ final class Strangers {
             return;
         }
         if (mayStrike(node) && othersKnow(node, copy.life + LIVES_BEHIND)) {
-            use.accept(copy.disk.copy());
+            use.accept(random.nextBoolean() ? copy.disk.copy() : startedOften(node, copy, random));
             return;
         }
         if (node.isUp() && othersKnow(node, node.bootCount())) {
@@ -114,6 +123,27 @@ final class Strangers {
         simulation.later(
                 1 + random.nextInt(10 * swarm.parameters().electionTicks() * Swarm.TICK_MICROS),
                 () -> age(node, random, looks - 1, use));
+    }
+
+    /** {@return the copy after so many starts without a peer that its boot count has passed that of the original} */
+    private SimulatedDisk startedOften(SimulatedNode node, Copy copy, SplittableRandom random) {
+        SimulatedDisk disk = copy.disk.copy();
+        IsolatedNode isolated = new IsolatedNode(swarm, node.clock(), random);
+        try {
+            long token = 0;
+            long life = copy.life;
+            while (life < node.bootCount() + STARTS_BEYOND) {
+                Hello.Member hello = (Hello.Member) HelloCodec.decode(isolated.start(
+                        node.id(), node.foundingRecord(), node.upgrades(), disk, new IsolatedNode.AnyState()));
+                life = hello.bootCount();
+                token = Objects.requireNonNull(hello.restartPoint()).token();
+            }
+            inflated.put(node.id(), new Inflated(copy.life, life + 1, token));
+            simulation.observer().hit(Situation.OLD_COPY_STARTED_OFTEN);
+            return disk;
+        } catch (IOException e) {
+            throw new AssertionError("recovery: a copy of the disk of node " + node.id() + " does not start", e);
+        }
     }
 
     private void replace(SimulatedNode node, Stranger stranger, SimulatedDisk disk) {
@@ -168,6 +198,13 @@ final class Strangers {
         Stranger stranger = node.stranger();
         if (known == null || stranger == null || !isNamed(node, other.replica().register())) {
             return false;
+        }
+        Inflated copy = inflated.get(node.id());
+        if (copy != null && !stranger.isEmpty()) {
+            return node.bootCount() == copy.firstContact
+                    && copy.life + 1 < known.bootCount()
+                    && known.bootCount() < copy.firstContact
+                    && known.restartToken() != copy.token;
         }
         // Who has never met the node may pin the wiped disk, and meet it again.
         return stranger.isEmpty() ? known.storageId() != node.storageId() : node.bootCount() < known.bootCount();

@@ -117,6 +117,7 @@ record Swarm(
         left.remove(Fault.NEW_MEMBERS);
         left.remove(Fault.WITNESS);
         left.remove(Fault.ZONES);
+        left.removeIf(Fault::isForeign);
         Set<Fault> drawn = EnumSet.noneOf(Fault.class);
         for (int i = random.nextInt(6); i > 0 && !left.isEmpty(); i--) {
             drawn.add(left.remove(random.nextInt(left.size())));
@@ -153,6 +154,9 @@ record Swarm(
         if (size > 2 && hasZones(seed) && config.faults().contains(Fault.ZONES)) {
             drawn.remove(Fault.LATE_VOTER); // who comes late may be half of a zone
             drawn.add(Fault.ZONES);
+        }
+        if (hasForeignState(seed)) {
+            config.faults().stream().filter(Fault::isForeign).forEach(drawn::add);
         }
         boolean unbounded = config.unboundedEvery() > 0
                 && drawn.stream().anyMatch(Fault::isDamage)
@@ -237,6 +241,11 @@ record Swarm(
     /** Drawn apart, too, and not for the seeds that are known to find planted bugs: these are below. */
     private static boolean hasHandOvers(long seed) {
         return (seed < 0 || seed > RECORDED_MAX) && new SplittableRandom(Long.rotateLeft(seed, 36)).nextInt(4) == 0;
+    }
+
+    /** As {@link #hasHandOvers}. */
+    private static boolean hasForeignState(long seed) {
+        return (seed < 0 || seed > RECORDED_MAX) && new SplittableRandom(Long.rotateLeft(seed, 47)).nextInt(4) == 0;
     }
 
     /** As {@link #hasHandOvers}. */

@@ -28,6 +28,7 @@ final class Plants {
                     DamageMutants.rebuilding(),
                     DamageMutants.room(),
                     DamageMutants.identity(),
+                    ForeignStateMutants.all(),
                     LeaseMutants.all(),
                     ReadMutants.all(),
                     LevelMutants.all(),

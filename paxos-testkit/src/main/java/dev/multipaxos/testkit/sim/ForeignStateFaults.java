@@ -1,0 +1,200 @@
+package dev.multipaxos.testkit.sim;
+
+import static dev.multipaxos.testkit.sim.Checks.check;
+
+import dev.multipaxos.PaxosException.StorageRefused;
+import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.core.Ballot;
+import dev.multipaxos.core.Message;
+import dev.multipaxos.core.Record;
+import dev.multipaxos.core.Value;
+import dev.multipaxos.runtime.journal.RecordAppender;
+import dev.multipaxos.spi.StorageException;
+import dev.multipaxos.storage.FileStorage;
+import dev.multipaxos.wire.Command;
+import dev.multipaxos.wire.Commands;
+import dev.multipaxos.wire.Contact;
+import dev.multipaxos.wire.Edge;
+import dev.multipaxos.wire.Envelope;
+import dev.multipaxos.wire.FoundingRecordCodec;
+import dev.multipaxos.wire.Hello;
+import dev.multipaxos.wire.HelloCodec;
+import dev.multipaxos.wire.Levels;
+import dev.multipaxos.wire.PeerCodec;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SplittableRandom;
+
+/**
+ * Confronts a running cluster with the state of another one that was bootstrapped with the same configuration. The other
+ * cluster's log is shorter or longer than that of the node that is struck.
+ */
+final class ForeignStateFaults {
+
+    private static final long JOINER_STORAGE = 0x0ddba11;
+    private static final int JOINER_ROUNDS = 8;
+
+    private final Simulation simulation;
+    private final Swarm swarm;
+    private final int joinerId;
+
+    ForeignStateFaults(Simulation simulation, Swarm swarm) {
+        this.simulation = simulation;
+        this.swarm = swarm;
+        this.joinerId = swarm.nodes() + 1;
+    }
+
+    /** {@return whether the id is that of the joining node, which is not a node of the simulation} */
+    boolean isJoiner(int id) {
+        return id == joinerId;
+    }
+
+    void strike(Fault fault, SimulatedNode node, SplittableRandom random) {
+        if (!node.isUp() || node.stranger() != null || node.pausedUntil() > simulation.now()) {
+            return;
+        }
+        int own = (int) node.machine().slot();
+        List<Value> log =
+                log(random.nextBoolean() ? own + 1 + random.nextInt(50) : 1 + random.nextInt(own + 1), node, random);
+        IsolatedNode other = new IsolatedNode(swarm, node.clock(), random);
+        if (fault == Fault.FOREIGN_STORE) {
+            startOnStore(node, other, log, random);
+        } else if (fault == Fault.FOREIGN_DIRECTORY) {
+            connectDirectory(node, other, log, random);
+        } else {
+            connectJoiner(node, log, random.split());
+        }
+    }
+
+    private static List<Value> log(int slots, SimulatedNode node, SplittableRandom random) {
+        List<Value> log = new ArrayList<>();
+        log.add(opening(node, random));
+        while (log.size() < slots) {
+            log.add(Value.NO_OP);
+        }
+        return log;
+    }
+
+    private static Value opening(SimulatedNode node, SplittableRandom random) {
+        Command open = new Command(Command.Kind.OPEN, random.nextLong(), 0, 0, Bytes.EMPTY);
+        return new Value.Batch(node.clock().currentTimeMillis(), Commands.encode(List.of(open)));
+    }
+
+    /** Starts a copy of the member, or a joining node on an empty disk, with a store of the other cluster. */
+    private void startOnStore(SimulatedNode node, IsolatedNode other, List<Value> log, SplittableRandom random) {
+        boolean joins = random.nextBoolean();
+        boolean isBound = !joins || random.nextBoolean();
+        Bytes founding = node.foundingRecord();
+        ForeignStore store = new ForeignStore(
+                log, swarm.sessions(), isBound ? random.nextLong() | 1 : 0, FoundingRecordCodec.clusterId(founding));
+        SimulatedDisk disk = joins ? new SimulatedDisk("empty") : node.disk().copy();
+        try {
+            other.start(joins ? joinerId : node.id(), founding, node.upgrades(), disk, store);
+        } catch (IOException | StorageRefused e) {
+            boolean isNamed = e instanceof StorageException failure && failure.code() == StorageException.Code.FOREIGN;
+            check(
+                    isNamed || (!joins && node.isSpoiled()),
+                    () -> "foreign state: the start fails for another reason: " + e);
+            simulation.observer().hit(Situation.FOREIGN_STORE_REFUSED);
+            return;
+        }
+        throw new AssertionError("foreign state: " + (joins ? "a joining node" : "node " + node.id())
+                + " starts on the store of another cluster, at slot " + log.size());
+    }
+
+    /** Connects the directory of a member or of a joining node. It has met no peer, so only its log gives it away. */
+    private void connectDirectory(SimulatedNode node, IsolatedNode other, List<Value> log, SplittableRandom random) {
+        int id = 1 + random.nextInt(joinerId);
+        if (id == node.id() || !node.machine().hasOpenedSession()) {
+            return;
+        }
+        SimulatedDisk disk = new SimulatedDisk("foreign");
+        Bytes hello;
+        try {
+            try (FileStorage files = other.storage(disk)) {
+                files.open(id, node.foundingRecord());
+                files.replay((group, kind, slotFrom, slotTo, body) -> {});
+                RecordAppender records = new RecordAppender(files, 1);
+                for (int i = 0; i < log.size(); i++) {
+                    records.append(new Record.Chosen(i + 1, log.get(i)), Ballot.ZERO);
+                }
+                records.append(new Record.ChosenUpTo(log.size()), Ballot.ZERO);
+                files.sync();
+            }
+            hello = other.start(id, node.foundingRecord(), node.upgrades(), disk, new IsolatedNode.AnyState());
+        } catch (IOException e) {
+            throw new AssertionError("foreign state: the other cluster's node does not start", e);
+        }
+        String refusal =
+                node.transport().receiver().onHello(0, "another cluster", hello).refusal();
+        check(
+                refusal != null && refusal.contains("another cluster that was bootstrapped"),
+                () -> "foreign state: " + node + " responds to node " + id + " of another cluster with: " + refusal);
+        simulation.observer().hit(Situation.FOREIGN_DIRECTORY_REFUSED);
+    }
+
+    /** Connects a joining node of a version that does not verify its store, and so is admitted. */
+    private void connectJoiner(SimulatedNode node, List<Value> log, SplittableRandom random) {
+        Bytes founding = node.foundingRecord();
+        long cluster = FoundingRecordCodec.clusterId(founding);
+        Levels levels = Levels.COPIES.raisedTo(new Levels(0, Integer.MAX_VALUE, Integer.MAX_VALUE, Integer.MAX_VALUE));
+        Hello hello = new Hello.Member(
+                Hello.PROTOCOL_VERSION,
+                cluster,
+                1,
+                joinerId,
+                node.id(),
+                JOINER_STORAGE,
+                1,
+                0,
+                founding,
+                1,
+                levels,
+                "",
+                0,
+                Contact.Kind.STATE,
+                0,
+                "");
+        node.transport().receiver().onHello(0, "a joining node", HelloCodec.encode(hello));
+        node.mailArrived();
+        Envelope envelope = new Envelope(cluster, 1, joinerId, node.id(), JOINER_STORAGE, 1, 0);
+        for (int round = 1; round <= JOINER_ROUNDS; round++) {
+            simulation.at(
+                    simulation.now() + (long) round * Swarm.TICK_MICROS,
+                    Event.Kind.MESSAGE,
+                    node,
+                    node.life(),
+                    joinerId,
+                    () -> claim(node, envelope, log.size(), random));
+        }
+    }
+
+    /** The checks of agreement, validity and liveness fail if the node believes any of this. */
+    private void claim(SimulatedNode node, Envelope envelope, long progress, SplittableRandom random) {
+        long next = node.replica().chosenUpTo() + 1;
+        if (random.nextInt(3) == 0) {
+            Edge offer = new Edge.SnapshotOffer(new Edge.SnapshotId(progress, 1_000, 1));
+            node.receive(joinerId, SimulatedTransport.frame(PeerCodec.head(envelope, offer), PeerCodec.body(offer)));
+            return;
+        }
+        Message message = random.nextBoolean()
+                ? new Message.PreVote(new Ballot(1, joinerId), progress)
+                : new Message.CatchUpReply(next, List.of(opening(node, random)), progress, false);
+        node.receive(joinerId, SimulatedTransport.frame(PeerCodec.head(envelope, message), PeerCodec.body(message)));
+    }
+
+    /** Checks that the node knows of no chosen slot for which no member has voted. */
+    void checkProgress(SimulatedNode node) {
+        if (!swarm.has(Fault.FOREIGN_JOINER)) {
+            return;
+        }
+        long known = node.replica().knownUpTo();
+        check(
+                known == 0
+                        || simulation.nodes().stream()
+                                .anyMatch(member -> member.facts().lastVoted() >= known),
+                () -> "foreign state: " + node + " believes that slot " + known
+                        + " is chosen, and no member has voted for it");
+    }
+}

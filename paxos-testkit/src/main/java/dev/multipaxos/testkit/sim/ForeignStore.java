@@ -1,0 +1,65 @@
+package dev.multipaxos.testkit.sim;
+
+import dev.multipaxos.Codec;
+import dev.multipaxos.DurableStateMachine;
+import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.core.Value;
+import dev.multipaxos.runtime.execution.Execution;
+import dev.multipaxos.runtime.execution.Outcomes;
+import dev.multipaxos.runtime.session.SessionRules;
+import dev.multipaxos.runtime.session.Sessions;
+import java.io.InputStream;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
+
+/** The store of a durable state machine that has applied the log of another cluster. Nothing may change it afterwards. */
+final class ForeignStore extends IsolatedNode.AnyState implements DurableStateMachine<Bytes, Bytes> {
+
+    private final Map<Bytes, Entry> entries = new LinkedHashMap<>();
+    private long slot;
+    private boolean frozen;
+
+    /**
+     * Applies the log.
+     *
+     * @param storageId the storage that the store is bound to; 0 for the store of an earlier version, which has no binding
+     */
+    ForeignStore(List<Value> log, SessionRules rules, long storageId, long cluster) {
+        Execution<Bytes, Bytes> execution = new Execution<>(this, Codec.bytes(), Codec.bytes(), new Sessions(rules));
+        execution.identity().bindTo(storageId, cluster);
+        for (Value value : log) {
+            execution.execute(slot + 1, value, Outcomes.NONE);
+        }
+        frozen = true;
+    }
+
+    @Override
+    public long open(Consumer<Entry> found) {
+        entries.values().forEach(found);
+        return slot;
+    }
+
+    @Override
+    public void executed(long executed, List<Entry> changed) {
+        Checks.check(!frozen, () -> "foreign state: slot " + executed + " is applied to the store of another cluster");
+        slot = executed;
+        changed.forEach(entry -> entries.compute(entry.key(), (key, old) -> entry.value() == null ? null : entry));
+    }
+
+    @Override
+    public long durableSlot() {
+        return slot;
+    }
+
+    @Override
+    public void install(long installed, List<Entry> all, InputStream in) {
+        throw new AssertionError("foreign state: a snapshot replaces the store of another cluster");
+    }
+
+    @Override
+    public void restore(InputStream in) {
+        DurableStateMachine.super.restore(in);
+    }
+}

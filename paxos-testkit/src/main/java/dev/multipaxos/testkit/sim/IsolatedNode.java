@@ -1,0 +1,159 @@
+package dev.multipaxos.testkit.sim;
+
+import dev.multipaxos.Codec;
+import dev.multipaxos.NodeListener;
+import dev.multipaxos.Snapshot;
+import dev.multipaxos.StateMachine;
+import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.runtime.SteppedNode;
+import dev.multipaxos.runtime.Wiring;
+import dev.multipaxos.runtime.loop.Joining;
+import dev.multipaxos.runtime.loop.NodeSettings;
+import dev.multipaxos.runtime.loop.TimeSource;
+import dev.multipaxos.runtime.session.SessionRules;
+import dev.multipaxos.spi.Transport;
+import dev.multipaxos.storage.FileStorage;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.util.List;
+import java.util.Objects;
+import java.util.SplittableRandom;
+import org.jspecify.annotations.Nullable;
+
+/** Starts a real node outside the simulated cluster. It reaches no peer, takes no turn, and is not observed. */
+final class IsolatedNode {
+
+    /** The application version of such a node, so that it can read the directory of any simulated node. */
+    private static final int VERSION = 1_000_000;
+
+    private final Swarm swarm;
+    private final TimeSource clock;
+    private final SplittableRandom random;
+
+    IsolatedNode(Swarm swarm, TimeSource clock, SplittableRandom random) {
+        this.swarm = swarm;
+        this.clock = clock;
+        this.random = random;
+    }
+
+    /** {@return a storage on the disk, whose background work runs immediately} */
+    FileStorage storage(SimulatedDisk disk) {
+        return FileStorage.on(disk, Runnable::run, random::nextLong).withSegmentBytes(swarm.segmentBytes());
+    }
+
+    /**
+     * Starts the node and stops it again.
+     *
+     * @param upgrades how often the limits were raised
+     * @return the handshake that the node would have sent
+     * @throws IOException if the node does not start
+     */
+    Bytes start(int id, Bytes founding, int upgrades, SimulatedDisk disk, StateMachine<Bytes, Bytes> machine)
+            throws IOException {
+        NoTransport transport = new NoTransport();
+        long offsetNanos = random.nextInt(Integer.MAX_VALUE); // no two processes start at the same instant
+        NodeSettings<Bytes, Bytes> settings = new NodeSettings<>(
+                id,
+                1,
+                swarm.membership(),
+                "isolated",
+                storage(disk),
+                transport,
+                swarm.timing(),
+                swarm.limits(upgrades),
+                swarm.retention(),
+                VERSION,
+                false,
+                false,
+                new NodeListener() {},
+                machine,
+                Codec.bytes(),
+                Codec.bytes(),
+                new Joining("", founding, List.of(), List.of(), swarm.zone(id)),
+                0);
+        try {
+            SteppedNode<Bytes, Bytes> node = SteppedNode.start(settings, new Wiring() {
+                @Override
+                public TimeSource time() {
+                    return new TimeSource() {
+                        @Override
+                        public long nanoTime() {
+                            return clock.nanoTime() + offsetNanos;
+                        }
+
+                        @Override
+                        public long currentTimeMillis() {
+                            return clock.currentTimeMillis();
+                        }
+                    };
+                }
+
+                @Override
+                public SessionRules sessions() {
+                    return swarm.sessions();
+                }
+            });
+            Bytes hello = Objects.requireNonNull(transport.receiver).hello(0);
+            node.close();
+            return hello;
+        } finally {
+            disk.release();
+        }
+    }
+
+    /** A state machine that accepts any command and any snapshot. */
+    static class AnyState implements StateMachine<Bytes, Bytes> {
+        @Override
+        public Bytes apply(Context at, Bytes command) {
+            return Bytes.EMPTY;
+        }
+
+        @Override
+        public Snapshot snapshot() {
+            return out -> {};
+        }
+
+        @Override
+        public void restore(InputStream in) throws IOException {
+            in.transferTo(OutputStream.nullOutputStream());
+        }
+    }
+
+    private static final class NoTransport implements Transport {
+        private @Nullable Receiver receiver;
+
+        @Override
+        public int start(String bind, int frameBytesMax, Receiver target) {
+            receiver = target;
+            return 1;
+        }
+
+        @Override
+        public void connect(int node, String address) {}
+
+        @Override
+        public boolean send(int node, Bytes head, Bytes body) {
+            return false;
+        }
+
+        @Override
+        public boolean sendBulk(int node, Bytes head, Bytes body) {
+            return false;
+        }
+
+        @Override
+        public boolean sendToClient(long connection, Bytes head, Bytes body) {
+            return false;
+        }
+
+        @Override
+        public void closeClient(long connection) {}
+
+        @Override
+        public void flush() {}
+
+        @Override
+        public void close() {}
+    }
+}

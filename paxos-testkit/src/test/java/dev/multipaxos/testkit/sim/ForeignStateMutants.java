@@ -1,0 +1,78 @@
+package dev.multipaxos.testkit.sim;
+
+import static dev.multipaxos.testkit.sim.Mutant.runtime;
+
+import java.util.List;
+
+/** Bugs that let foreign or outdated state into a cluster. The recorded seeds do not draw the faults that reveal them. */
+final class ForeignStateMutants {
+
+    private ForeignStateMutants() {}
+
+    static List<Mutant> all() {
+        return List.of(
+                runtime(
+                                "StoreCheck",
+                                "STORE_OF_OTHER_DIRECTORY",
+                                "a store is accepted if only its cluster id matches",
+                                "binding.storageId() != storageId || ",
+                                "")
+                        .foundBy("testkit.sim.ForeignStateTest.no_node_starts_on_a_foreign_store"),
+                runtime(
+                                "StoreCheck",
+                                "UNBOUND_STORE_JOINS",
+                                "a store without a binding is accepted beside an empty directory",
+                                "kind == Kind.UNBOUND && !hasLog && !mayBootstrap",
+                                "kind == Kind.UNBOUND && !hasLog && mayBootstrap")
+                        .foundBy("testkit.sim.ForeignStateTest.no_node_starts_on_a_foreign_store"),
+                runtime(
+                                "peer/Handshake",
+                                "INSTANCE_NOT_COMPARED",
+                                "a peer of a cluster that was bootstrapped alike is admitted",
+                                "InstanceId.differ(member.instanceId(), instanceId())",
+                                "InstanceId.differ(instanceId(), instanceId())")
+                        .foundBy("testkit.sim.ForeignStateTest.no_node_admits_a_foreign_directory"),
+                runtime(
+                                "execution/CapturedState",
+                                "INSTANCE_NOT_IN_SNAPSHOT",
+                                "a snapshot does not record the instance id",
+                                "members, instanceId)",
+                                "members, 0)")
+                        .foundBy("testkit.sim.ForeignStateTest.no_node_admits_a_foreign_directory"),
+                runtime(
+                                "StateSources",
+                                "PROGRESS_OF_NON_MEMBER",
+                                "the progress that a joining node claims is believed",
+                                "claimedProgress(message) <= replica.knownUpTo()",
+                                "claimedProgress(message) >= 0")
+                        .foundBy("testkit.sim.ForeignStateTest.no_node_accepts_progress_or_state_from_a_joining_node"),
+                runtime(
+                                "StateSources",
+                                "LOG_OF_NON_MEMBER",
+                                "log entries from a joining node are accepted",
+                                "!(message instanceof Message.CatchUpReply) && ",
+                                "")
+                        .foundBy("testkit.sim.ForeignStateTest.no_node_accepts_progress_or_state_from_a_joining_node"),
+                runtime(
+                                "MemberFrames",
+                                "SNAPSHOT_OF_NON_MEMBER",
+                                "the snapshot that a joining node offers is fetched",
+                                "!sources.isTrusted(from)",
+                                "from == self")
+                        .foundBy("testkit.sim.ForeignStateTest.no_node_accepts_progress_or_state_from_a_joining_node"),
+                runtime(
+                                "StorageStart",
+                                "RESTART_POINT_RENEWED",
+                                "every start sets a new restart point, so that failed starts make an old copy look new",
+                                "if (kept != null) {",
+                                "if (kept != null && token == 0) {")
+                        .foundBy("testkit.sim.ForeignStateTest.no_node_admits_an_old_copy_that_was_started_often"),
+                runtime(
+                                "MemberFrames",
+                                "JOINER_REPLAYS_FIRST_SLOT",
+                                "a joining node replays the log into an empty store, and misses the data from before slot 1",
+                                "request.fromSlot() == 1",
+                                "request.fromSlot() == 0")
+                        .foundBy("testkit.StoreBindingTest.unannounced_data_reaches_the_members_that_are_added"));
+    }
+}

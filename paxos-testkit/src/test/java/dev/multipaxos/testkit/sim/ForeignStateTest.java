@@ -1,0 +1,46 @@
+package dev.multipaxos.testkit.sim;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.List;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+
+/** Simulated clusters keep out the state of other clusters, and old copies of their own, while nodes crash. */
+class ForeignStateTest {
+
+    /** {@return the coverage of a few seeds, each of which ends with a violation if foreign state is accepted} */
+    private static Coverage run(Fault fault, int seeds) {
+        SimulationConfig config = new SimulationConfig(3, 5, List.of(fault, Fault.KILL, Fault.PARTITION))
+                .withForced(Set.of(fault))
+                .withUnboundedEvery(0);
+        Coverage coverage = new Coverage();
+        for (long seed = 1; seed <= seeds; seed++) {
+            coverage.add(new Simulation(seed, config).run(4_000).coverage());
+        }
+        return coverage;
+    }
+
+    @Test
+    void no_node_starts_on_a_foreign_store() {
+        assertThat(run(Fault.FOREIGN_STORE, 5).count(Situation.FOREIGN_STORE_REFUSED))
+                .isGreaterThan(10);
+    }
+
+    @Test
+    void no_node_admits_a_foreign_directory() {
+        assertThat(run(Fault.FOREIGN_DIRECTORY, 5).count(Situation.FOREIGN_DIRECTORY_REFUSED))
+                .isGreaterThan(3);
+    }
+
+    @Test
+    void no_node_accepts_progress_or_state_from_a_joining_node() {
+        assertThat(run(Fault.FOREIGN_JOINER, 5).count(Fault.FOREIGN_JOINER)).isGreaterThan(10);
+    }
+
+    @Test
+    void no_node_admits_an_old_copy_that_was_started_often() {
+        assertThat(run(Fault.OLD_DISK, 20).count(Situation.OLD_COPY_STARTED_OFTEN))
+                .isGreaterThan(1);
+    }
+}
