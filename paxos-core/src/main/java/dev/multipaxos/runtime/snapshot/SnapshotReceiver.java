@@ -1,6 +1,7 @@
 package dev.multipaxos.runtime.snapshot;
 
 import dev.multipaxos.SnapshotTransfer;
+import dev.multipaxos.retry.Backoff;
 import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.spi.SnapshotStore;
 import dev.multipaxos.spi.StorageException;
@@ -38,7 +39,7 @@ final class SnapshotReceiver {
     private static final long KEEP_ALIVE_NANOS = 5_000_000_000L;
 
     private static final long BACK_OFF_NANOS_MIN = 5_000_000_000L;
-    private static final int BACK_OFF_DOUBLINGS_MAX = 6;
+    private static final long BACK_OFF_NANOS_MAX = 64 * BACK_OFF_NANOS_MIN;
     private static final int AVOIDED_MAX = 64;
 
     /** What was of no use once is tried again after so long: it may be the only one, and the damage have been on the way. */
@@ -335,7 +336,7 @@ final class SnapshotReceiver {
     }
 
     private void backOff(long nowNanos) {
-        notBeforeNanos = nowNanos + (BACK_OFF_NANOS_MIN << Math.min(failures, BACK_OFF_DOUBLINGS_MAX));
+        notBeforeNanos = nowNanos + Backoff.delay(BACK_OFF_NANOS_MIN, BACK_OFF_NANOS_MAX, failures);
         failures++;
     }
 
