@@ -335,6 +335,21 @@ class SessionGraceTest {
         assertThat(sessions.count()).isOne();
     }
 
+    @Test
+    void repeated_outages_end_a_session_after_a_timeout_of_available_time() {
+        open(1);
+        for (int outage = 1; outage <= 3; outage++) {
+            assertThat(sessions.count()).isOne();
+            for (int second = 0; second < 25; second++) {
+                millis += 1_000;
+                command();
+            }
+            restartAfter(HOUR);
+            command();
+        }
+        assertThat(sessions.count()).isZero();
+    }
+
     /** Earlier versions ignore the marker: they touch the session of every command. */
     @Test
     void a_member_that_ignores_the_marker_reaches_the_same_table() throws IOException {

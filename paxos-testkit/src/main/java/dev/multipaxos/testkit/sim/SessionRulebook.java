@@ -16,9 +16,11 @@ import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
@@ -31,6 +33,7 @@ final class SessionRulebook {
 
     private static final int OPENED_PER_SLOT_BITS = 20;
     private static final int ANSWER_OVERHEAD_BYTES = 64;
+    private static final long GRACE_MARKER_MIN = 1L << 62;
 
     /** How a command must end; {@code fresh} if the state machine runs it now, and its answer is not known. */
     private static final class Due {
@@ -123,6 +126,7 @@ final class SessionRulebook {
     private final List<Value> values = new ArrayList<>(); // from slot 1 on
     private final List<Page> pages = new ArrayList<>(); // of those that somebody has begun to execute
     private final Map<Long, Session> sessions = new TreeMap<>(); // behind the last command that was executed
+    private final Set<Long> graced = new HashSet<>(); // sessions that a leader has renewed after an outage
     private long logTimeMillis;
     private long uses;
 
@@ -159,6 +163,9 @@ final class SessionRulebook {
             commands.stream()
                     .filter(command -> command.kind() != Command.Kind.OPEN)
                     .forEach(command -> use(sessions.get(command.session())));
+            commands.stream()
+                    .filter(command -> command.acknowledgedBelow() >= GRACE_MARKER_MIN)
+                    .forEach(command -> graced.add(command.session()));
         }
         Page page = new Page(logTimeMillis, commands, (pages.size() + 1L) << OPENED_PER_SLOT_BITS);
         if (value instanceof Value.Batch) {
@@ -304,6 +311,11 @@ final class SessionRulebook {
     /** {@return the time of the log behind a slot that somebody has executed} */
     long logTimeMillis(long slot) {
         return page(slot).logTimeMillis;
+    }
+
+    /** {@return whether a session is open after an executed slot that no leader has ever renewed after an outage} */
+    boolean hasSessionWithoutGrace(long slot) {
+        return behind(slot).stream().anyMatch(session -> !graced.contains(session.id()));
     }
 
     /** A node tells its state machine that a session has ended, the so-manieth in a slot. */

@@ -30,6 +30,7 @@ final class SimulatedWiring implements Wiring {
     private final DurableFacts facts;
     private final ObservedMachine machine;
     private final Observer observer;
+    private final OutageCheck outages;
     private long
             logMillis; // the latest time of the log that it has executed or said itself, or its clock when it began
     private long logNanos; // when that was, on its clock
@@ -51,6 +52,8 @@ final class SimulatedWiring implements Wiring {
         this.facts = facts;
         this.machine = machine;
         this.observer = observer;
+        this.outages =
+                new OutageCheck(node.id(), witness.sessions(), swarm.sessions().timeoutMillis());
         this.logNanos = node.clock().nanoTime();
         this.logMillis = node.clock().currentTimeMillis();
     }
@@ -134,6 +137,8 @@ final class SimulatedWiring implements Wiring {
             public void send(int to, Message message) {
                 if (message instanceof Message.Accept accept && accept.value() instanceof Value.Batch batch) {
                     checkStamp(accept, batch);
+                } else if (message instanceof Message.Prepare prepare && node.stranger() == null) {
+                    outages.onPrepare(prepare, node.clock().nanoTime());
                 }
                 if (node.stranger() == null) {
                     witness.said(facts, message);
@@ -162,6 +167,7 @@ final class SimulatedWiring implements Wiring {
         }
         long ahead = batch.stampMillis() - logTime();
         boolean renews = keepsAlive(batch);
+        outages.onNewBatch(accept, batch, renews, machine.slot(), node.clock().nanoTime());
         Checks.check(
                 renews || ahead <= (renewed ? STAMP_AHEAD_RENEWED_MILLIS : STAMP_AHEAD_MILLIS),
                 () -> "stamps: node " + node.id() + " stamps a batch " + ahead

@@ -120,7 +120,22 @@ final class RuntimeMutants {
                         "STAMP_NOT_HELD_BACK",
                         "a wall clock that jumps ahead takes the time of the log with it",
                         "Math.min(wall, time + NEAR_MILLIS)",
-                        "wall"));
+                        "wall"),
+                runtime(
+                                "loop/SessionGrace",
+                                "OUTAGE_COUNTS_AGAINST_SESSIONS",
+                                "a new leader ends sessions for the time in which the cluster had no leader",
+                                "if (!ids.isEmpty()) {",
+                                "if (ids.size() < 0) {")
+                        .foundBy("runtime.calls.SessionGraceTest.one_batch_covers_an_outage_of_any_length"),
+                runtime(
+                                "session/Sessions",
+                                "DEAD_SESSION_RENEWED_AT_EVERY_ELECTION",
+                                "repeated elections keep the session of a dead client open",
+                                "session.silentMillis + (logTimeMillis",
+                                "(logTimeMillis")
+                        .foundBy(
+                                "runtime.calls.SessionGraceTest.repeated_outages_end_a_session_after_a_timeout_of_available_time"));
     }
 
     /** Who calls is told what is not true, or nothing. */

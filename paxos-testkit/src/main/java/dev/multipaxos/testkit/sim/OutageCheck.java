@@ -1,0 +1,58 @@
+package dev.multipaxos.testkit.sim;
+
+import dev.multipaxos.core.Ballot;
+import dev.multipaxos.core.Message;
+import dev.multipaxos.core.Value;
+
+/**
+ * Checks that a new leader does not count the time before its election against sessions: if log time jumps over an
+ * outage, the leader must have renewed them first. One instance watches one run of one node.
+ */
+final class OutageCheck {
+    /** A failover of five seconds needs no renewal, and the wall clock may then jump by another five. */
+    private static final long JUMP_MILLIS_MAX = 10_500;
+
+    private final int node;
+    private final SessionRulebook sessions;
+    private final long timeoutMillis;
+    private Ballot ballot = Ballot.ZERO;
+    private long campaignNanos;
+    private boolean renewed; // at this ballot
+
+    OutageCheck(int node, SessionRulebook sessions, long timeoutMillis) {
+        this.node = node;
+        this.sessions = sessions;
+        this.timeoutMillis = timeoutMillis;
+    }
+
+    void onPrepare(Message.Prepare prepare, long nowNanos) {
+        if (!prepare.ballot().equals(ballot)) {
+            ballot = prepare.ballot();
+            campaignNanos = nowNanos;
+            renewed = false;
+        }
+    }
+
+    /**
+     * Checks a batch that this node has stamped itself.
+     *
+     * @param renews whether it begins with a keep-alive
+     * @param executed the last slot that this node has executed
+     */
+    void onNewBatch(Message.Accept accept, Value.Batch batch, boolean renews, long executed, long nowNanos) {
+        renewed |= renews;
+        long ledMillis = (nowNanos - campaignNanos) / 1_000_000 + 1;
+        if (renewed
+                || !accept.ballot().equals(ballot)
+                || ledMillis >= timeoutMillis
+                || executed == 0
+                || executed != accept.slot() - 1) {
+            return;
+        }
+        long jumpMillis = batch.stampMillis() - sessions.logTimeMillis(executed) - ledMillis;
+        Checks.check(
+                jumpMillis <= JUMP_MILLIS_MAX || !sessions.hasSessionWithoutGrace(executed),
+                () -> "outages: node " + node + " has led for " + ledMillis + " ms, and counts " + jumpMillis
+                        + " ms before its election against open sessions: " + accept);
+    }
+}
