@@ -2,6 +2,7 @@ package dev.multipaxos.runtime;
 
 import dev.multipaxos.NodeListener;
 import dev.multipaxos.SnapshotTransfer;
+import dev.multipaxos.runtime.loop.InterruptFlag;
 import dev.multipaxos.runtime.loop.Meters;
 import dev.multipaxos.spi.DiskSpace;
 import java.util.Set;
@@ -89,7 +90,7 @@ final class Herald implements NodeListener {
     private void callDirectly(Consumer<NodeListener> news) {
         meters.tell(news);
         try {
-            news.accept(listener);
+            InterruptFlag.isolate(() -> news.accept(listener));
         } catch (RuntimeException e) { // the application's business; an error is a simulation's, which is to see it
             LOG.warn("node {}: the listener threw", node, e);
         }
@@ -98,7 +99,7 @@ final class Herald implements NodeListener {
     private void call(Consumer<NodeListener> news) {
         meters.tell(news);
         try {
-            news.accept(listener);
+            InterruptFlag.isolate(() -> news.accept(listener));
         } catch (Throwable thrown) { // the application's business, and no reason to stop
             LOG.warn("node {}: the listener threw; the node goes on as if it had not", node, thrown);
         }

@@ -2,6 +2,7 @@ package dev.multipaxos.runtime.calls;
 
 import dev.multipaxos.NodeMeter;
 import dev.multipaxos.runtime.execution.CallFuture;
+import dev.multipaxos.runtime.loop.InterruptFlag;
 import dev.multipaxos.runtime.loop.Mail;
 import dev.multipaxos.runtime.loop.Meters;
 import dev.multipaxos.runtime.loop.Room;
@@ -115,7 +116,9 @@ public abstract class Call<T> implements Mail<CallEvents> {
             long nanos = by.meters().since(by.begun());
             by.meters().tell(meter -> answered(meter, nanos));
         }
+        InterruptFlag.clearOnNodeThread(); // a read function or a codec may have left it set
         future.complete(answer);
+        InterruptFlag.clearOnNodeThread();
     }
 
     /** Tells a meter how long it took to an answer, if the call is of a kind that is measured. */
@@ -127,6 +130,6 @@ public abstract class Call<T> implements Mail<CallEvents> {
         if (by != null) {
             by.meters().tell(meter -> meter.callFailed(cause));
         }
-        future.completeExceptionally(cause);
+        InterruptFlag.isolate(() -> future.completeExceptionally(cause));
     }
 }

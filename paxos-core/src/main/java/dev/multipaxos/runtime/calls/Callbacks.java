@@ -1,5 +1,6 @@
 package dev.multipaxos.runtime.calls;
 
+import dev.multipaxos.runtime.loop.InterruptFlag;
 import dev.multipaxos.runtime.loop.Job;
 import dev.multipaxos.runtime.loop.NodeThread;
 import java.util.Queue;
@@ -70,7 +71,7 @@ public final class Callbacks {
     public void execute(Runnable callback) {
         ThreadPoolExecutor by = threads;
         if (by == null) {
-            callback.run();
+            InterruptFlag.isolate(callback);
             return;
         }
         waiting.add(callback);
@@ -98,7 +99,7 @@ public final class Callbacks {
             for (Runnable next = waiting.poll(); next != null; next = waiting.poll()) {
                 taken.incrementAndGet();
                 try {
-                    next.run();
+                    InterruptFlag.isolate(next);
                 } catch (Throwable thrown) { // by what overrides a future's methods, for instance
                     LOG.warn("a callback threw", thrown);
                 }

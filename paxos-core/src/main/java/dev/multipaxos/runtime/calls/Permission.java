@@ -1,6 +1,7 @@
 package dev.multipaxos.runtime.calls;
 
 import dev.multipaxos.runtime.execution.ReplacedJar;
+import dev.multipaxos.runtime.loop.InterruptFlag;
 import dev.multipaxos.spi.Authorizer.Action;
 import dev.multipaxos.spi.Caller;
 import org.jspecify.annotations.Nullable;
@@ -16,6 +17,7 @@ final class Permission {
     /** {@return why a client must not do something; null if it may} */
     static @Nullable String refusal(Caller caller, Action action) {
         String who = caller.name().isEmpty() ? "a client without a name" : "client " + caller.name();
+        InterruptFlag.clear(); // the codec may have left it set when it checked the previous command
         try {
             return caller.authorizer().permits(caller.name(), action)
                     ? null
@@ -24,7 +26,7 @@ final class Permission {
             String why = "the authorizer of this member fails over " + who + ": " + ReplacedJar.reason(thrown);
             return why.length() <= TEXT_CHARS_MAX ? why : why.substring(0, TEXT_CHARS_MAX);
         } finally {
-            Thread.interrupted(); // it may have left it set
+            InterruptFlag.clear();
         }
     }
 

@@ -3,6 +3,7 @@ package dev.multipaxos.runtime.calls;
 import dev.multipaxos.StateMachine;
 import dev.multipaxos.Watch;
 import dev.multipaxos.runtime.execution.Watches;
+import dev.multipaxos.runtime.loop.InterruptFlag;
 import dev.multipaxos.runtime.loop.Mail;
 import dev.multipaxos.runtime.loop.Mailbox;
 import java.util.Objects;
@@ -45,6 +46,7 @@ public final class WatchCall<T> implements Watch, Watches.Question, Mail<CallEve
         }
         try {
             T found = query.get();
+            InterruptFlag.clear();
             if (!told || !Objects.equals(found, last)) {
                 told = true;
                 last = found;

@@ -2,6 +2,7 @@ package dev.multipaxos.runtime.execution;
 
 import dev.multipaxos.Codec;
 import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.runtime.loop.InterruptFlag;
 import java.nio.ByteBuffer;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -102,9 +103,14 @@ final class Answers<R> {
      */
     @SuppressWarnings("NullAway") // a codec is asked for null, and may refuse it
     Bytes encodeOrThrow(@Nullable R answer) {
-        Bytes encoded = answer == null ? codec.encodeNull() : null;
-        if (encoded == null) {
-            encoded = codec.encode(answer);
+        Bytes encoded;
+        try {
+            encoded = answer == null ? codec.encodeNull() : null;
+            if (encoded == null) {
+                encoded = codec.encode(answer);
+            }
+        } finally {
+            InterruptFlag.clear();
         }
         if (encoded == null) {
             throw new IllegalStateException(codec.getClass().getName() + " encoded an answer as null");

@@ -3,6 +3,7 @@ package dev.multipaxos.runtime.execution;
 import dev.multipaxos.StateMachine;
 import dev.multipaxos.core.Value;
 import dev.multipaxos.runtime.loop.Handover;
+import dev.multipaxos.runtime.loop.InterruptFlag;
 import dev.multipaxos.runtime.loop.Job;
 import dev.multipaxos.runtime.loop.Mail;
 import dev.multipaxos.runtime.loop.Mailbox;
@@ -389,7 +390,6 @@ public final class Applier implements Job {
         Watches watches = snapshots.execution().watches();
         if (!watches.isEmpty()) { // last: commands do not wait for them
             watches.look(at());
-            Thread.interrupted();
         }
     }
 
@@ -423,6 +423,7 @@ public final class Applier implements Job {
         if (!read.read().run(at(), read.mayAnswer())) {
             mailbox.add(new NotAnswered(read.read()));
         }
+        InterruptFlag.clear();
     }
 
     private StateMachine.Context at() {

@@ -2,6 +2,7 @@ package dev.multipaxos.runtime.execution;
 
 import dev.multipaxos.Snapshot;
 import dev.multipaxos.core.Register;
+import dev.multipaxos.runtime.loop.InterruptFlag;
 import dev.multipaxos.runtime.session.SessionTable;
 import dev.multipaxos.wire.FoundingRecord;
 import dev.multipaxos.wire.Levels;
@@ -47,6 +48,10 @@ public record CapturedState(
                 out);
         SessionTable.write(new SnapshotPart.Configuration(FOUNDING_SLOT, founding), out);
         sessions.writeTo(out);
-        application.writeTo(out);
+        try {
+            application.writeTo(out);
+        } finally {
+            InterruptFlag.clear();
+        }
     }
 }

@@ -6,6 +6,7 @@ import dev.multipaxos.StateMachine;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.core.Configuration;
 import dev.multipaxos.core.Value;
+import dev.multipaxos.runtime.loop.InterruptFlag;
 import dev.multipaxos.runtime.session.Sessions;
 import dev.multipaxos.wire.ClientMessage.Status;
 import dev.multipaxos.wire.Command;
@@ -35,7 +36,7 @@ public final class Execution<C, R> implements SlotExecution {
 
     private static final Codec<Long> SESSION_ID = Codec.int64();
 
-    private final StateMachine<C, R> stateMachine;
+    private final InterruptClearingMachine<C, R> stateMachine;
     private final Codec<C> commandCodec;
     private final boolean decodesAtOnce;
     private final Answers<R> answers;
@@ -71,14 +72,14 @@ public final class Execution<C, R> implements SlotExecution {
             Sessions sessions,
             AgreedLevels levels,
             ChosenMembers members) {
-        this.stateMachine = stateMachine;
+        this.stateMachine = new InterruptClearingMachine<>(stateMachine);
         this.commandCodec = commands;
         this.decodesAtOnce = commands.getClass() == Codec.bytes().getClass();
         this.answers = new Answers<>(answers);
         this.sessions = sessions;
         this.levels = levels;
         this.members = members;
-        this.events = new LogEvents(stateMachine, levels, watches);
+        this.events = new LogEvents(this.stateMachine, levels, watches);
         this.durable = stateMachine instanceof DurableStateMachine<C, R> own ? own : null;
         if (durable != null) {
             sessions.track();
@@ -121,7 +122,7 @@ public final class Execution<C, R> implements SlotExecution {
 
     /** {@return whether this node keeps the log only} */
     public boolean isWitness() {
-        return stateMachine instanceof Stateless;
+        return stateMachine.wrapped() instanceof Stateless;
     }
 
     /** {@return the last slot that the state machine's own store cannot lose; 0 if it has none} */
@@ -236,7 +237,7 @@ public final class Execution<C, R> implements SlotExecution {
     private Bytes apply(StateMachine.Context at, CommandReader command) {
         C decoded;
         try {
-            decoded = commandCodec.decode(command.payload());
+            decoded = decode(command.payload());
         } catch (Throwable thrown) {
             throw new IllegalStateException(
                     "the codec cannot decode " + named(at, command) + ": " + thrown + ". " + ReplacedJar.remedy(thrown)
@@ -260,6 +261,14 @@ public final class Execution<C, R> implements SlotExecution {
         return answers.encode(answer);
     }
 
+    private C decode(Bytes command) {
+        try {
+            return commandCodec.decode(command);
+        } finally {
+            InterruptFlag.clear();
+        }
+    }
+
     /** Whatever is thrown over a topic costs some queries more, and is no reason to stop. */
     private @Nullable String topic(C commandOrQuery) {
         try {
@@ -277,7 +286,7 @@ public final class Execution<C, R> implements SlotExecution {
      */
     public @Nullable String topicOf(Bytes query) {
         try {
-            return stateMachine.topic(commandCodec.decode(query));
+            return stateMachine.topic(decode(query));
         } catch (Throwable thrown) {
             return null;
         }
@@ -372,6 +381,7 @@ public final class Execution<C, R> implements SlotExecution {
     @Nullable
     public String problem(int node, Bytes payload) {
         String why;
+        boolean interrupted = InterruptFlag.clear(); // the thread may be a caller's, which keeps its flag
         try {
             if (commandCodec.decode(payload) != null || !Objects.equals(payload, commandCodec.encodeNull())) {
                 return null;
@@ -380,6 +390,8 @@ public final class Execution<C, R> implements SlotExecution {
         } catch (Throwable thrown) { // of deep nesting, a stack that overflows, for instance: the fault of the bytes
             String replaced = ReplacedJar.remedy(thrown).strip();
             why = thrown + (replaced.isEmpty() ? "" : ". " + replaced);
+        } finally {
+            InterruptFlag.restore(interrupted);
         }
         return "the command's " + payload.length() + " bytes cannot be decoded at node " + node + ": " + why;
     }
@@ -407,7 +419,7 @@ public final class Execution<C, R> implements SlotExecution {
 
     /** Answers a client's query; lets through what the state machine or a codec throws. Apply thread. */
     public Bytes query(StateMachine.Context at, Bytes query) {
-        return answers.encodeOrThrow(stateMachine.query(at, commandCodec.decode(query)));
+        return answers.encodeOrThrow(stateMachine.query(at, decode(query)));
     }
 
     private void publish() {

@@ -2,6 +2,7 @@ package dev.multipaxos.runtime.execution;
 
 import dev.multipaxos.StateMachine;
 import dev.multipaxos.StateMachineWrapper;
+import dev.multipaxos.runtime.loop.InterruptFlag;
 import dev.multipaxos.wire.Levels;
 import java.time.Instant;
 import java.util.List;
@@ -50,9 +51,12 @@ public final class LogEvents {
 
     private static StateMachine<?, ?> innermost(StateMachine<?, ?> machine) {
         StateMachine<?, ?> innermost = machine;
+        boolean interrupted = InterruptFlag.clear();
         while (innermost instanceof StateMachineWrapper wrapper) {
             innermost = wrapper.wrapped();
+            InterruptFlag.clear();
         }
+        InterruptFlag.restore(interrupted);
         return innermost;
     }
 

@@ -1,6 +1,7 @@
 package dev.multipaxos.runtime.execution;
 
 import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.runtime.loop.InterruptFlag;
 import dev.multipaxos.spi.SnapshotStore;
 import dev.multipaxos.spi.StorageException;
 import java.io.EOFException;
@@ -57,11 +58,14 @@ public final class SnapshotInput extends InputStream {
         if (at < piece.length()) {
             return true;
         }
+        boolean interrupted = InterruptFlag.clear(); // restore may have set it, and it would close the file
         try {
             piece = reader.read(next, PIECE_BYTES);
         } catch (StorageException e) {
             failure = e;
             throw e;
+        } finally {
+            InterruptFlag.restore(interrupted);
         }
         next += piece.length();
         at = 0;

@@ -1,5 +1,6 @@
 package dev.multipaxos.runtime.execution;
 
+import dev.multipaxos.runtime.loop.InterruptFlag;
 import dev.multipaxos.spi.SnapshotStore;
 import dev.multipaxos.spi.StorageException;
 import java.io.IOException;
@@ -63,6 +64,7 @@ public final class SnapshotOutput extends OutputStream {
         check();
         int length = filled;
         filled = 0;
+        boolean interrupted = InterruptFlag.clear(); // writeTo may have set it, and it would close the file
         try {
             writer.write(buffer, 0, length);
         } catch (StorageException e) {
@@ -71,6 +73,8 @@ public final class SnapshotOutput extends OutputStream {
         } catch (RuntimeException e) {
             bug = e;
             throw e;
+        } finally {
+            InterruptFlag.restore(interrupted);
         }
     }
 

@@ -1,6 +1,7 @@
 package dev.multipaxos.runtime.execution;
 
 import dev.multipaxos.StateMachine;
+import dev.multipaxos.runtime.loop.InterruptFlag;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -80,6 +81,7 @@ public final class Watches {
                 if (!question.look(at)) {
                     remove(topic, question);
                 }
+                InterruptFlag.clear();
             }
         }
     }

@@ -1,6 +1,7 @@
 package dev.multipaxos.runtime.host;
 
 import dev.multipaxos.HostListener;
+import dev.multipaxos.runtime.loop.InterruptFlag;
 import dev.multipaxos.runtime.loop.TimeSource;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadFactory;
@@ -77,7 +78,7 @@ final class HostHerald {
 
     private void call(Consumer<HostListener> news) {
         try {
-            news.accept(listener);
+            InterruptFlag.isolate(() -> news.accept(listener));
         } catch (Throwable thrown) {
             LOG.atLevel(level(Level.WARN)).setCause(thrown).log("host {}: the listener threw; the host goes on", host);
         }

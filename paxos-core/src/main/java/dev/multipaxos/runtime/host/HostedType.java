@@ -18,6 +18,7 @@ import dev.multipaxos.runtime.execution.ChosenMembers;
 import dev.multipaxos.runtime.execution.Execution;
 import dev.multipaxos.runtime.execution.SnapshotInput;
 import dev.multipaxos.runtime.host.journal.GroupStorage;
+import dev.multipaxos.runtime.loop.InterruptFlag;
 import dev.multipaxos.runtime.loop.Joining;
 import dev.multipaxos.runtime.loop.Meters;
 import dev.multipaxos.runtime.loop.NodeSettings;
@@ -105,8 +106,13 @@ final class HostedType<S extends StateMachine<C, R>, C, R> {
     }
 
     private S makeOne(String name, int number) {
-        S machine = Objects.requireNonNull(
-                type.factory().make(name, number), () -> "the factory of " + type + " returned null");
+        S machine;
+        try {
+            machine = Objects.requireNonNull(
+                    type.factory().make(name, number), () -> "the factory of " + type + " returned null");
+        } finally {
+            InterruptFlag.clear();
+        }
         if (!made.isNew(machine)) {
             throw new IllegalStateException(
                     "the factory of " + type + " has returned a state machine for the second time, which"

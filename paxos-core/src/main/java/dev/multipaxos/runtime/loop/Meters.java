@@ -154,7 +154,7 @@ public final class Meters {
 
     /** Tells all of them something, whatever they make of it. */
     public void tell(Consumer<? super NodeMeter> news) {
-        boolean interrupted = Thread.currentThread().isInterrupted();
+        boolean interrupted = InterruptFlag.clear();
         for (NodeMeter meter : all) {
             try {
                 news.accept(meter);
@@ -163,9 +163,8 @@ public final class Meters {
                     LOG.warn("{} threw; the node goes on, and says so only once", meter, thrown);
                 }
             }
+            InterruptFlag.clear();
         }
-        if (!interrupted) {
-            Thread.interrupted(); // a meter may have left it set, and the next file would be closed by it
-        }
+        InterruptFlag.restore(interrupted);
     }
 }

@@ -161,10 +161,14 @@ public final class SnapshotJob implements Job {
     }
 
     @Override
-    public boolean step() throws InterruptedException {
+    public boolean step() {
         synchronized (lock) {
             while (!finished && settled == null && (captured == null || !isVouchedFor(captured))) {
-                lock.wait(captured == null ? 0 : LOOK_MILLIS);
+                try {
+                    lock.wait(captured == null ? 0 : LOOK_MILLIS);
+                } catch (InterruptedException e) {
+                    // The application may have kept this thread from writeTo and interrupted it later.
+                }
             }
         }
         writeNext();

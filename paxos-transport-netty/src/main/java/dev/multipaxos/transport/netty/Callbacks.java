@@ -108,6 +108,7 @@ final class Callbacks {
 
     /** Runs them on this thread, beside the loop. */
     void serve() {
+        boolean interrupted = Thread.interrupted(); // the thread that closes the client keeps its own flag
         for (Ended call = ended.poll(); call != null; call = ended.poll()) {
             taken.lazySet(taken.get() + 1); // whoever else counts at the same time changes it too
             try {
@@ -115,6 +116,10 @@ final class Callbacks {
             } catch (Throwable thrown) { // by a codec, for instance
                 LOG.warn("a callback threw", thrown);
             }
+            Thread.interrupted(); // a flag that one callback leaves set must not fail the next one
+        }
+        if (interrupted) {
+            Thread.currentThread().interrupt();
         }
     }
 

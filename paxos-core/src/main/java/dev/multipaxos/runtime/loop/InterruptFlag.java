@@ -1,0 +1,40 @@
+package dev.multipaxos.runtime.loop;
+
+/**
+ * Keeps an interrupt flag from crossing the boundary between the library and the application. Application code often
+ * sets the flag after it has caught an {@link InterruptedException}. With the flag set, the next read or write closes
+ * its file, and the next callback that waits fails.
+ */
+public final class InterruptFlag {
+    private InterruptFlag() {}
+
+    /** Clears the current thread's flag. {@return whether it was set} */
+    public static boolean clear() {
+        return Thread.interrupted();
+    }
+
+    /** Clears the flag if the current thread belongs to the library. An interrupt of a caller's thread stays. */
+    public static void clearOnNodeThread() {
+        if (Thread.currentThread() instanceof NodeThread) {
+            Thread.interrupted();
+        }
+    }
+
+    /** Sets the flag again if {@link #clear} found it set, on a thread that may belong to the application. */
+    public static void restore(boolean wasSet) {
+        if (wasSet) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    /** Runs application code with the flag cleared, and then gives the flag the value that it had before. */
+    public static void isolate(Runnable callback) {
+        boolean wasSet = clear();
+        try {
+            callback.run();
+        } finally {
+            clear();
+            restore(wasSet);
+        }
+    }
+}
