@@ -14,7 +14,6 @@ import java.nio.channels.FileLock;
 import java.nio.channels.OverlappingFileLockException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -56,8 +55,7 @@ final class LogCopy {
             boolean waitsAtStart)
             throws IOException {
         BackupDirectory directory = new BackupDirectory(PrivateFiles.createDirectory(place));
-        try (FileChannel lock =
-                        FileChannel.open(place.resolve("LOCK"), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
+        try (FileChannel lock = PrivateFiles.open(place.resolve("LOCK"));
                 FileLock mine = lock(lock);
                 BackupScheduler backups = new BackupScheduler(probe, directory, options, every.toMillis(), listener)) {
             if (mine == null) {

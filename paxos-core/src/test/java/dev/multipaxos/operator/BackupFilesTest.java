@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.multipaxos.Limits;
 import dev.multipaxos.Member;
 import dev.multipaxos.Membership;
 import dev.multipaxos.bytes.Bytes;
@@ -13,6 +14,7 @@ import dev.multipaxos.core.Value;
 import dev.multipaxos.core.Voter;
 import dev.multipaxos.operator.BackupReport.Slots;
 import dev.multipaxos.operator.SampleBackups.OneKey;
+import dev.multipaxos.runtime.peer.Founding;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
@@ -246,6 +248,16 @@ class BackupFilesTest {
                 .isEqualTo(Membership.of(List.of(
                                 new Member(1, "", "east"), new Member(2, "", "north"), new Member(4, "", "west")))
                         .withQuorums(3, 1));
+    }
+
+    @Test
+    void the_old_membership_of_founders_founds_the_same_quorum_system_again() {
+        Membership three = Membership.of(List.of(new Member(1, ""), new Member(2, ""), new Member(3, "")));
+        Membership zoned = three.withZones("a=1", "b=2", "c=3");
+        for (Membership founders : List.of(three, three.withQuorums(2, 2), zoned, zoned.withQuorums(3, 1))) {
+            assertThat(new RestoredMembership(Founding.record(1, founders, Limits.defaults()), null).membership())
+                    .isEqualTo(founders);
+        }
     }
 
     /** Commit e922fe5f wrote the files of format 1. */

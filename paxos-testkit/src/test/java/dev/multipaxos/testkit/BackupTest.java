@@ -17,9 +17,11 @@ import dev.multipaxos.core.Record;
 import dev.multipaxos.core.Value;
 import dev.multipaxos.operator.Operator;
 import dev.multipaxos.operator.Restoration;
+import dev.multipaxos.runtime.peer.Founding;
 import dev.multipaxos.spi.SnapshotStore;
 import dev.multipaxos.storage.FileStorage;
 import dev.multipaxos.transport.netty.NettyTransport;
+import dev.multipaxos.wire.FoundingRecordCodec;
 import dev.multipaxos.wire.RecordCodec;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -381,6 +383,28 @@ class BackupTest {
         }
         try (PaxosNode<Long, Long> node = start(new Cluster.Counter(), alone, storage)) {
             assertThat(sum(node)).isEqualTo(5);
+        }
+    }
+
+    @Test
+    void a_survivor_that_has_lost_chosen_slots_is_restored_only_if_that_is_accepted() throws Exception {
+        Membership alone = members(1);
+        MemoryStorage survivor = new MemoryStorage();
+        survivor.open(1, FoundingRecordCodec.encode(Founding.record(1, alone, Limits.defaults())));
+        survivor.replay((group, kind, slotFrom, slotTo, body) -> {});
+        Record first = new Record.Chosen(1, Value.NO_OP);
+        Record mark = new Record.ChosenUpTo(3);
+        survivor.append(1, RecordCodec.kind(first), 1, 1, 1, 1, RecordCodec.head(first), RecordCodec.body(first));
+        survivor.append(1, RecordCodec.kind(mark), 0, 0, 1, 1, RecordCodec.head(mark), RecordCodec.body(mark));
+        survivor.sync();
+        survivor.close();
+
+        MemoryStorage storage = new MemoryStorage();
+        try (Restoration restoration = Restoration.ofSurvivor(survivor)) {
+            assertThatThrownBy(() -> restoration.restore(1, alone, "rest", storage))
+                    .hasMessageContaining("has lost slot 2");
+            restoration.allowIncomplete().restore(1, alone, "rest", storage);
+            assertThat(restoration.slot()).isOne();
         }
     }
 
