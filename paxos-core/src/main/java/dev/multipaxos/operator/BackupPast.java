@@ -137,7 +137,7 @@ final class BackupPast implements Past {
 
     /** {@return why a file must not be combined with a backup; empty if it may} */
     static String mismatch(Path file, BackupHeader header, BackupHeader backup) {
-        if (header.cluster() != backup.cluster()) {
+        if (header.isOfOtherCluster(backup)) {
             return file + " is of another cluster than the backup of slot " + backup.slot();
         } else if (header.slot() > backup.slot() && isDowngrade(header, backup)) {
             return file + " is not encrypted, although the backup before it is";

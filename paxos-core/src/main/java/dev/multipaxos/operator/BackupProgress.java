@@ -8,7 +8,6 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
-import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -34,9 +33,10 @@ record BackupProgress(long slot, long completeMillis) {
     }
 
     /** Replaces the directory's record atomically. After a power failure the previous record may be back. */
-    void write(BackupDirectory directory, BackupHeader base, BackupCipher.@Nullable Key key) throws IOException {
+    void write(BackupDirectory directory, BackupHeader base, long instanceId, BackupCipher.@Nullable Key key)
+            throws IOException {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-        BackupHeader header = new BackupHeader(true, base.founding(), base.node(), slot, 0, completeMillis, List.of());
+        BackupHeader header = base.forLog(slot, completeMillis, instanceId);
         new BackupOutput(bytes, header, key).end();
         Path unfinished = directory.place().resolve("PROGRESS.new");
         try (FileChannel channel = PrivateFiles.create(unfinished)) {

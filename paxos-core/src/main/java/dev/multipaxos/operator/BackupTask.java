@@ -71,7 +71,7 @@ final class BackupTask {
                     barrier.slot(),
                     begunMillis,
                     !barrier.failure().isEmpty());
-            SnapshotCopy copy = new SnapshotCopy(probe.requests(), source);
+            SnapshotCopy copy = new SnapshotCopy(probe, source);
             try {
                 BackupHeader header = copy.write(out, key);
                 return new Taken(

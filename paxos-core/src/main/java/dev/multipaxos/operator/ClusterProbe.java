@@ -3,9 +3,11 @@ package dev.multipaxos.operator;
 import dev.multipaxos.NodeStatus;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.operator.ClusterSurvey.Entry;
+import dev.multipaxos.wire.BackupHeader;
 import dev.multipaxos.wire.ClientMessage.Description;
 import dev.multipaxos.wire.Contact;
 import dev.multipaxos.wire.FoundingRecordCodec;
+import dev.multipaxos.wire.InstanceId;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -19,6 +21,7 @@ import java.util.Set;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.IntPredicate;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -51,6 +54,7 @@ final class ClusterProbe {
     private final List<String> seeds;
     private volatile List<String> learned = List.of();
     private volatile long cluster = MemberRequests.ANY_CLUSTER;
+    private final AtomicLong instance = new AtomicLong(InstanceId.UNKNOWN);
     private volatile String expected = "the members that responded before";
 
     ClusterProbe(MemberRequests requests, List<String> seeds) {
@@ -58,11 +62,34 @@ final class ClusterProbe {
         this.seeds = seeds.stream().map(String::strip).toList();
     }
 
-    /** Accepts only one cluster from now on, whose members were at these contacts according to the source. */
-    void expect(long id, List<Contact> contacts, String source) {
-        cluster = id;
-        learned = contacts.stream().map(Contact::address).toList();
+    /** Accepts only the cluster of a backup from now on, and also looks for it where its members were. */
+    void expect(BackupHeader backup, String source) {
+        cluster = backup.cluster();
+        learnInstance(backup.instanceId());
+        learned = backup.members().stream().map(Contact::address).toList();
         expected = source;
+    }
+
+    /** Remembers the first instance id that is known. {@return whether the id can be that of this cluster} */
+    boolean learnInstance(long id) {
+        return !InstanceId.differ(id, instance.updateAndGet(known -> InstanceId.isKnown(known) ? known : id));
+    }
+
+    long instanceId() {
+        return instance.get();
+    }
+
+    /**
+     * Describes a member, and fails if another cluster has taken its address. The handshake of a request cannot tell
+     * clusters apart that were bootstrapped with the same configuration.
+     */
+    CompletableFuture<Description> identify(String member) {
+        return requests().describe(member).thenApply(description -> {
+            if (!learnInstance(description.instanceId())) {
+                throw new PaxosException.Unavailable(member + ": it now belongs to another cluster");
+            }
+            return description;
+        });
     }
 
     /** {@return requests that only the members of this cluster accept} */
@@ -212,11 +239,13 @@ final class ClusterProbe {
             if (cluster == MemberRequests.ANY_CLUSTER) {
                 cluster = id;
                 expected = address;
-            } else if (id != cluster && !wasPinned && seeds.contains(address)) {
+            }
+            boolean isSame = id == cluster && learnInstance(description.instanceId());
+            if (!isSame && !wasPinned && seeds.contains(address)) {
                 throw new PaxosException.InvalidConfiguration(List.of(
                         expected + " and " + address + " belong to different clusters: name the members of one"));
             }
-            return id == cluster;
+            return isSame;
         }
 
         private boolean lacksAwaited() {
@@ -229,6 +258,7 @@ final class ClusterProbe {
             return descriptions.stream()
                     .max(Comparator.comparingLong(Description::version)
                             .thenComparing(description -> description.isSettled())
+                            .thenComparing(description -> !description.stale())
                             .thenComparing(description -> description.leader() == description.node())
                             .thenComparing(description -> description.leader() != 0))
                     .orElseThrow();

@@ -27,6 +27,7 @@ final class LogCopy {
     private static final long IDLE_MILLIS = 200;
     private static final long RETRY_MILLIS_MAX = 2_000;
 
+    private final ClusterProbe probe;
     private final BackupDirectory directory;
     private final BackupOptions options;
     private final BackupScheduler backups;
@@ -88,6 +89,7 @@ final class LogCopy {
             BackupScheduler backups,
             FollowListener listener)
             throws IOException {
+        this.probe = probe;
         this.directory = directory;
         this.options = options;
         this.backups = backups;
@@ -120,7 +122,11 @@ final class LogCopy {
                 throw new IOException("the backups in " + directory.place() + " are encrypted with key '" + any.keyId()
                         + "': supply the keys (--keys), or use another directory");
             }
-            probe.expect(any.cluster(), any.members(), "the backups in " + directory.place());
+            probe.expect(any, "the backups in " + directory.place());
+            FileCheck progress = directory.checkProgress(null);
+            if (progress != null && progress.isIntact()) { // It may know the instance id when the backup does not.
+                probe.learnInstance(progress.requireHeader().instanceId());
+            }
         }
         List<Path> files = directory.backups();
         for (int i = files.size() - 1; i >= 0; i--) {
@@ -142,7 +148,7 @@ final class LogCopy {
     private static BackupProgress reached(
             BackupDirectory directory, BackupHeader newest, long last, @Nullable BackupKeys keys) throws IOException {
         FileCheck check = directory.checkProgress(keys);
-        if (check != null && check.isIntact() && check.requireHeader().cluster() == newest.cluster()) {
+        if (check != null && check.isIntact() && !check.requireHeader().isOfOtherCluster(newest)) {
             BackupProgress stored = BackupProgress.stored(check.requireHeader());
             // Slots that were lost to damage stay in the record, so that a restore notices until they are copied again.
             return new BackupProgress(Math.max(last, stored.slot()), stored.completeMillis());
@@ -174,7 +180,7 @@ final class LogCopy {
     private void storeProgress() throws IOException {
         BackupProgress progress = lag.progress();
         if (!progress.equals(stored)) {
-            progress.write(directory, newest, key);
+            progress.write(directory, newest, probe.instanceId(), key);
             stored = progress;
         }
     }
@@ -243,14 +249,7 @@ final class LogCopy {
             PrivateFiles.syncParent(directory.log(next));
             to = new BackupOutput(
                     Channels.newOutputStream(channel),
-                    new BackupHeader(
-                            true,
-                            newest.founding(),
-                            newest.node(),
-                            next,
-                            0,
-                            System.currentTimeMillis(),
-                            newest.members()),
+                    newest.forLog(next, System.currentTimeMillis(), probe.instanceId()),
                     key);
             log = to;
         }

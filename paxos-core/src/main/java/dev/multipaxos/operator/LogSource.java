@@ -83,7 +83,12 @@ final class LogSource {
     }
 
     private Operated read(String from, long slot) throws IOException {
-        return Waits.await(probe.requests().send(from, new Operate(1, Task.LOG, 0, slot, 0, 0, 0, PART_BYTES)));
+        Operated response =
+                Waits.await(probe.requests().send(from, new Operate(1, Task.LOG, 0, slot, 0, 0, 0, PART_BYTES)));
+        if (response.body().length() > 0) {
+            Waits.await(probe.identify(from));
+        }
+        return response;
     }
 
     /** Collects or requests the confirmation of a quorum, without waiting, and abandons a member that is stuck. */
@@ -101,7 +106,9 @@ final class LogSource {
         } else if (pending == null && !lag.hasTarget() && now - barrierNanos >= BARRIER_NANOS) {
             barrierNanos = now;
             barrierMillis = System.currentTimeMillis();
-            barrier = probe.requests().readIndex(from);
+            barrier = probe.requests()
+                    .readIndex(from)
+                    .thenCompose(slot -> probe.identify(from).thenApply(same -> slot));
         }
         long tenure = now - selectedNanos;
         if (Math.min(tenure, now - lag.progressNanos()) > SILENCE_NANOS

@@ -226,7 +226,9 @@ public final class Operator implements AutoCloseable {
                 Waits.pause(MemberRequests.RETRY_MILLIS);
                 continue;
             }
-            return new SnapshotCopy(requests, new SnapshotCopy.Source(member, slot, begunMillis, false))
+            return new SnapshotCopy(
+                            new ClusterProbe(requests, List.of(member)),
+                            new SnapshotCopy.Source(member, slot, begunMillis, false))
                     .write(out, null)
                     .slot();
         }

@@ -40,13 +40,15 @@ final class SnapshotCopy {
      */
     record Source(String member, long slot, long begunMillis, boolean isStale) {}
 
+    private final ClusterProbe probe;
     private final MemberRequests requests;
     private final Source source;
     private final String member;
     private boolean hasWritten;
 
-    SnapshotCopy(MemberRequests requests, Source source) {
-        this.requests = requests;
+    SnapshotCopy(ClusterProbe probe, Source source) {
+        this.probe = probe;
+        this.requests = probe.requests();
         this.source = source;
         this.member = source.member();
     }
@@ -58,9 +60,9 @@ final class SnapshotCopy {
 
     /** {@return the header of the backup, without its encryption} */
     BackupHeader write(OutputStream out, BackupCipher.@Nullable Key key) throws IOException {
-        Description cluster = Waits.await(requests.describe(member));
         Operated id = Waits.await(requests.snapshot(member, source.slot()));
         Bytes first = part(id, 0);
+        Description cluster = Waits.await(probe.identify(member));
         BackupHeader header = new BackupHeader(
                 false,
                 FoundingRecordCodec.decode(cluster.foundingRecord()),
@@ -70,6 +72,7 @@ final class SnapshotCopy {
                 source.begunMillis(),
                 cluster.contacts(),
                 source.isStale(),
+                probe.instanceId(),
                 null);
         hasWritten = true;
         BackupOutput backup = new BackupOutput(out, header, key);

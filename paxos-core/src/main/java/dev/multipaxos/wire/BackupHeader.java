@@ -19,6 +19,7 @@ import org.jspecify.annotations.Nullable;
  * @param writtenMillis when the backup began, on the clock of the machine that took it
  * @param members where the members were
  * @param isStale whether the snapshot was taken without the confirmation of a quorum
+ * @param instanceId the cluster's {@link InstanceId}
  * @param encryption how the content is encrypted; null if it is not
  */
 public record BackupHeader(
@@ -30,6 +31,7 @@ public record BackupHeader(
         long writtenMillis,
         List<Contact> members,
         boolean isStale,
+        long instanceId,
         @Nullable Encryption encryption) {
 
     /** The highest format that is read. Only encrypted files are written in it. */
@@ -62,13 +64,23 @@ public record BackupHeader(
             long logTimeMillis,
             long writtenMillis,
             List<Contact> members) {
-        this(isLog, founding, node, slot, logTimeMillis, writtenMillis, members, false, null);
+        this(isLog, founding, node, slot, logTimeMillis, writtenMillis, members, false, InstanceId.UNKNOWN, null);
     }
 
     /** {@return this header for an encrypted file} */
     public BackupHeader withEncryption(Encryption parameters) {
         return new BackupHeader(
-                isLog, founding, node, slot, logTimeMillis, writtenMillis, members, isStale, parameters);
+                isLog, founding, node, slot, logTimeMillis, writtenMillis, members, isStale, instanceId, parameters);
+    }
+
+    /** {@return the header of a log file, or of a progress record, that belongs to this backup} */
+    public BackupHeader forLog(long firstSlot, long millis, long clusterInstance) {
+        return new BackupHeader(true, founding, node, firstSlot, 0, millis, members, false, clusterInstance, null);
+    }
+
+    /** {@return whether the two files provably come from different clusters} */
+    public boolean isOfOtherCluster(BackupHeader other) {
+        return cluster() != other.cluster() || InstanceId.differ(instanceId, other.instanceId);
     }
 
     /** {@return the id of the key; empty if the file is not encrypted} */
@@ -92,7 +104,8 @@ public record BackupHeader(
                 .setSlot(slot)
                 .setLogTimeMillis(logTimeMillis)
                 .setWrittenMillis(writtenMillis)
-                .setStale(isStale);
+                .setStale(isStale)
+                .setInstanceId(instanceId);
         if (encryption != null) {
             proto.setKeyId(encryption.keyId())
                     .setSalt(ByteString.copyFrom(encryption.salt().toArray()))
@@ -132,6 +145,7 @@ public record BackupHeader(
                 proto.getWrittenMillis(),
                 RegisterCodec.contacts(proto.getMembersList()),
                 proto.getStale(),
+                proto.getInstanceId(),
                 proto.getFormat() == PLAIN_FORMAT
                         ? null
                         : new Encryption(

@@ -6,6 +6,7 @@ import dev.multipaxos.wire.BackupHeader;
 import dev.multipaxos.wire.Commands;
 import dev.multipaxos.wire.FoundingRecord;
 import dev.multipaxos.wire.FoundingRecord.Founder;
+import dev.multipaxos.wire.InstanceId;
 import dev.multipaxos.wire.LogPart;
 import dev.multipaxos.wire.SnapshotCodec;
 import dev.multipaxos.wire.SnapshotPart;
@@ -67,7 +68,8 @@ record SampleBackups(BackupDirectory directory, @Nullable BackupKeys keys) {
     }
 
     void progress(long slot, long completeMillis) throws IOException {
-        new BackupProgress(slot, completeMillis).write(directory, header(false, 1), BackupCipher.Key.current(keys));
+        new BackupProgress(slot, completeMillis)
+                .write(directory, header(false, 1), InstanceId.UNKNOWN, BackupCipher.Key.current(keys));
     }
 
     /** Writes backups of slots 10 and 20, and the log from slot 11 to 30, confirmed at 60 seconds. */

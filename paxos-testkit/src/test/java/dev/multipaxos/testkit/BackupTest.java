@@ -15,6 +15,7 @@ import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.core.Ballot;
 import dev.multipaxos.core.Record;
 import dev.multipaxos.core.Value;
+import dev.multipaxos.operator.BackupOptions;
 import dev.multipaxos.operator.Operator;
 import dev.multipaxos.operator.Restoration;
 import dev.multipaxos.runtime.peer.Founding;
@@ -34,6 +35,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicReference;
@@ -384,6 +386,28 @@ class BackupTest {
         try (PaxosNode<Long, Long> node = start(new Cluster.Counter(), alone, storage)) {
             assertThat(sum(node)).isEqualTo(5);
         }
+    }
+
+    @Test
+    void a_directory_is_not_continued_from_a_cluster_that_was_bootstrapped_again_at_the_same_address()
+            throws Exception {
+        Membership alone = members(1);
+        List<String> seed = List.of(alone.members().get(0).address());
+        Path first = place.resolve("first");
+        try (Operator operator = Operator.start(NettyTransport.tcp())) {
+            try (PaxosNode<Long, Long> node = start(new Cluster.Counter(), alone, new MemoryStorage())) {
+                add(node, 1);
+                long slot =
+                        operator.backUp(seed, first, BackupOptions.defaults()).slot();
+                Files.move(first, place.resolve(String.format(Locale.ROOT, "backup-%019d.paxos", slot)));
+            }
+            try (PaxosNode<Long, Long> node = start(new Cluster.Counter(), alone, new MemoryStorage())) {
+                add(node, 5);
+                assertThatThrownBy(() -> operator.follow(place, seed, Duration.ofDays(1), news -> {}))
+                        .hasMessageContaining("is of another cluster than the backups in");
+            }
+        }
+        assertThat(files(place, "log-")).isEmpty();
     }
 
     @Test
