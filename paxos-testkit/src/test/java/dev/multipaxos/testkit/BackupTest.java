@@ -464,7 +464,7 @@ class BackupTest {
             restoration.restore(1, alone, "again", storage);
         }
         assertThatThrownBy(() -> start(new OwnStoreTest.Sum(old.durable), alone, storage))
-                .hasMessageContaining("it is the store of the cluster before");
+                .hasMessageContainingAll("own store does not belong to", "start with an empty one");
         try (PaxosNode<Long, Long> node = start(ownStore(), alone, storage)) {
             assertThat(node.propose(0L).join()).isEqualTo(40);
         }
