@@ -307,6 +307,15 @@ public interface DurableStorage extends AutoCloseable {
     }
 
     /**
+     * {@return about how many bytes can still be appended without using space that is set aside for emergencies;
+     * {@link Long#MAX_VALUE} if that is unknown} While the disk is {@link DiskSpace#isFull full}, a host postpones the
+     * compaction of its journal unless the next step fits. Called on the thread that appends, after {@link #replay}.
+     */
+    default long appendableBytes() {
+        return Long.MAX_VALUE;
+    }
+
+    /**
      * {@return whether {@link #replay} read the end of the journal from where it is kept, past every cache that may still hold what a
      * failed write has lost. If not, the node says so in its status. Costs nothing; any thread, after {@link #replay}}
      */

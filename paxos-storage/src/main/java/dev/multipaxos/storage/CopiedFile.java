@@ -92,6 +92,18 @@ final class CopiedFile {
     }
 
     void write(ByteBuffer payload) throws IOException {
+        writeTemporary(encode(payload));
+        publish();
+    }
+
+    /** Replaces the file, with space from the reserve if the disk is full. */
+    void write(ByteBuffer payload, Reserve reserve) throws IOException {
+        ByteBuffer pages = encode(payload);
+        reserve.withRoomFor(pages.capacity(), () -> writeTemporary(pages));
+        publish();
+    }
+
+    private ByteBuffer encode(ByteBuffer payload) {
         int length = payload.remaining();
         int half = (HEAD_BYTES + length + 4 + PAGE_BYTES - 1) / PAGE_BYTES * PAGE_BYTES;
         ByteBuffer pages = ByteBuffer.allocate(2 * half).order(ByteOrder.LITTLE_ENDIAN);
@@ -104,6 +116,10 @@ final class CopiedFile {
             pages.put(payload.duplicate());
             pages.putInt(crc(pages, at, length));
         }
+        return pages;
+    }
+
+    private void writeTemporary(ByteBuffer pages) throws IOException {
         String temporary = name + TEMPORARY;
         if (disk.list().contains(temporary)) {
             disk.delete(temporary);
@@ -112,7 +128,10 @@ final class CopiedFile {
             Writes.all(file, pages.clear(), 0);
             file.force(true);
         }
-        disk.rename(temporary, name);
+    }
+
+    private void publish() throws IOException {
+        disk.rename(name + TEMPORARY, name);
         disk.syncDirectory();
     }
 

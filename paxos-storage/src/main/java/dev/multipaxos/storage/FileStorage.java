@@ -315,6 +315,8 @@ public final class FileStorage implements DurableStorage {
             if (opened.manifest().durable() < end.mark()) {
                 opened.replaceManifest(opened.manifest().durableTo(end.mark()));
             }
+            opened.reserve().ensureMinimum();
+            gauge.measure();
         } catch (IOException e) {
             StorageException why = named(e, disk.describe(""));
             if (why.code() != StorageException.Code.FOREIGN) { // else nothing has failed, and it may be opened again
@@ -428,6 +430,7 @@ public final class FileStorage implements DurableStorage {
         try {
             open.mark();
             open.measure();
+            opened(directory).reserve().ensureMinimum();
             opened(spares).retry();
             pollKeys();
         } catch (IOException | RuntimeException | Error e) {
@@ -517,6 +520,11 @@ public final class FileStorage implements DurableStorage {
     @Override
     public DiskSpace space() {
         return gauge.space();
+    }
+
+    @Override
+    public long appendableBytes() {
+        return recovered().appendableBytes();
     }
 
     private Journal working() throws StorageException {

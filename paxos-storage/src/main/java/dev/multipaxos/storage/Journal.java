@@ -120,6 +120,13 @@ final class Journal {
         }
     }
 
+    /** {@return about how much can be appended before the reserve is needed} */
+    long appendableBytes() {
+        long further = spares.availableBytes();
+        boolean inReserve = further == 0 && !directory.reserve().exists();
+        return inReserve ? 0 : further + Math.max(0, room() - batch.bytes());
+    }
+
     private long room() {
         return (long) segment.header.bytes() - end;
     }
@@ -138,6 +145,9 @@ final class Journal {
         durable = segment.position(end);
         if (durable - measuredAt >= segment.header.bytes() / MEASURES_PER_SEGMENT) {
             measure();
+        }
+        if (spares.needsWholeReserve(durable)) {
+            spares.prepare();
         }
         if (room() < (segment.header.bytes() - SegmentHeader.BYTES) / 2 || gauge.isSmallVolume()) {
             spares.prepare();

@@ -9,9 +9,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Room that nobody else can take: the file {@code RESERVE}, a segment's worth of zeros and a little more. When the disk has no
- * room for the next segment it <i>becomes</i> that, by a new name, so that promises can still be written; the little more is
- * given back when even the small files, which are replaced by writing another one, would not fit. Thread-safe.
+ * The file {@code RESERVE}, whose zeros hold disk space that no other program can take. On a full disk it is renamed to
+ * become the next segment, and it is shortened whenever the replacement of a small file would not fit.
+ *
+ * <p>A whole reserve has the size of a segment plus {@link #SMALL_BYTES}. Writing that much would delay a start, so a
+ * start creates a minimal one, and {@link Spares} makes it whole when the journal grows. Thread-safe.
  */
 final class Reserve {
     static final String FILE = "RESERVE";
@@ -19,12 +21,22 @@ final class Reserve {
     /** What the small files need for a replacement, with room to spare. */
     static final int SMALL_BYTES = 64 * 1024;
 
+    /** A minimal reserve can become a segment of this size, unless segments are smaller. */
+    static final int MINIMAL_SEGMENT_BYTES = 1024 * 1024;
+
+    private static final int PAGE_BYTES = SegmentHeader.COPY_BYTES;
+
+    /** After a failure {@link #ensureMinimum} skips this many calls, because a quota can make every attempt fail. */
+    private static final int SKIPS_AFTER_FAILURE = 16;
+
     private static final Logger LOG = LoggerFactory.getLogger(Reserve.class);
 
     private final Disk disk;
     private final int segmentBytes;
     private final int wholeBytes;
-    private volatile long size; // of the file, as far as this knows; 0 if there is none
+    private volatile long size; // of the file, in whole pages; 0 if there is none
+    private volatile int smallFileBytes; // of the largest small file written so far
+    private int skipsLeft; // guarded by this
 
     Reserve(Disk disk, int segmentBytes) {
         this.disk = disk;
@@ -32,7 +44,7 @@ final class Reserve {
         this.wholeBytes = segmentBytes + SMALL_BYTES;
     }
 
-    /** Looks for one that an earlier process left; one that was made for segments of another size goes. */
+    /** Takes over the file of an earlier process, unless it is too large or does not consist of whole pages. */
     synchronized void open() throws IOException {
         size = 0;
         if (!disk.list().contains(FILE)) {
@@ -41,36 +53,73 @@ final class Reserve {
         try (DiskFile file = disk.open(FILE, false)) {
             size = file.size();
         }
-        if (size < segmentBytes || size > wholeBytes) {
+        if (size % PAGE_BYTES != 0 || size > wholeBytes) {
             disk.delete(FILE);
             size = 0;
         }
-        makeSmallRoom();
+        makeRoom(0);
     }
 
-    /** {@return whether nothing was taken of it; waits for nothing} */
+    /** {@return whether it has its full size; does not block} */
     boolean isWhole() {
         return size == wholeBytes;
     }
 
+    /** {@return whether anything is left of it; does not block} */
+    boolean exists() {
+        return size > 0;
+    }
+
+    /** {@return the size of the segment that a minimal reserve becomes} */
+    int minimalSegmentBytes() {
+        return Math.min(segmentBytes, MINIMAL_SEGMENT_BYTES);
+    }
+
+    /** Replaces a reserve below the minimum by a minimal one, or by as much as fits. A failure is only logged. */
+    void ensureMinimum() {
+        int minimum = minimalSegmentBytes() + SMALL_BYTES;
+        if (size >= minimum) {
+            return;
+        }
+        synchronized (this) {
+            if (skipsLeft > 0) {
+                skipsLeft--;
+                return;
+            }
+            long bytes = wholePages(Math.min(minimum, usableBytes()));
+            try {
+                if (bytes > size) {
+                    replace(bytes, () -> false);
+                }
+            } catch (IOException e) {
+                skipsLeft = SKIPS_AFTER_FAILURE;
+                LOG.warn("{}: the reserve could not be made; the storage will retry", disk.describe(FILE), e);
+            }
+        }
+    }
+
     /**
-     * Makes it, if it is not whole.
+     * Makes it whole.
      *
      * @param cancelled asked between two writes whether to give up
      */
     synchronized void make(BooleanSupplier cancelled) throws IOException {
-        if (isWhole()) {
-            return;
+        if (!isWhole()) {
+            replace(wholeBytes, cancelled);
         }
+    }
+
+    /** Writes a new file and renames it. A crash while the old file grows could leave other bytes than zeros in it. */
+    private void replace(long bytes, BooleanSupplier cancelled) throws IOException {
         String temporary = FILE + CopiedFile.TEMPORARY;
         if (disk.list().contains(temporary)) {
             disk.delete(temporary);
         }
         boolean done = false;
         try (DiskFile file = disk.create(temporary)) {
-            done = Writes.zeros(file, wholeBytes, cancelled);
-            if (done) {
+            if (Writes.zeros(file, bytes, cancelled)) {
                 file.force(true);
+                done = true;
             }
         } finally {
             if (!done) {
@@ -80,43 +129,91 @@ final class Reserve {
         if (done) {
             disk.rename(temporary, FILE);
             disk.syncDirectory();
-            size = wholeBytes;
+            size = bytes;
         }
     }
 
     /**
-     * Has it become a segment.
+     * Turns the reserve into a segment, and releases the space for the manifest that will name that segment.
      *
      * @param name the name of the segment
      * @param bytesMin how large that must be
-     * @return the segment's file, nothing but zeros; null if there is no reserve, or it is too small
+     * @return the segment's file, all zeros and perhaps smaller than other segments; null if the reserve is too small
      */
     synchronized @Nullable DiskFile become(String name, int bytesMin) throws IOException {
-        if (size == 0 || segmentBytes < bytesMin) {
+        long bytes = Math.min(segmentBytes, size - lackingBytes(smallFileBytes));
+        if (bytes < Math.max(bytesMin, FileStorage.SEGMENT_BYTES_MIN)) {
             return null;
         }
         LOG.warn("{}: the disk is full: the reserve becomes the next segment of the journal", disk.describe(FILE));
-        shrink();
+        shrinkTo(bytes);
         disk.rename(FILE, name);
         size = 0;
         disk.syncDirectory();
         return disk.open(name, true);
     }
 
-    /** Gives back what a small file needs, if there is no room for one. */
-    synchronized void makeSmallRoom() throws IOException {
-        if (size > segmentBytes && disk.usableBytes() < SMALL_BYTES) {
-            shrink();
+    /** Writes a small file. */
+    interface SmallWrite {
+        void run() throws IOException;
+    }
+
+    /**
+     * Runs the write of a small file, with space from the reserve if the disk is full. Another program can take the
+     * released space first. Then the write is retried with twice as much, until the reserve is used up.
+     *
+     * @param write must be safe to repeat after a failure
+     */
+    void withRoomFor(int bytes, SmallWrite write) throws IOException {
+        smallFileBytes = Math.max(smallFileBytes, bytes);
+        for (long room = bytes; ; room *= 2) {
+            makeRoom(room);
+            try {
+                write.run();
+                return;
+            } catch (IOException e) {
+                if (!exists() || lackingBytes(room) == 0) {
+                    throw e;
+                }
+            }
         }
     }
 
-    private void shrink() throws IOException {
-        if (size > segmentBytes) {
-            try (DiskFile file = disk.open(FILE, true)) {
-                file.truncate(segmentBytes);
-                file.force(true); // only what the file system has written down can be used again
+    /** Releases space for a file. It takes the lock only on a full disk, because {@link #make} holds it for long. */
+    private void makeRoom(long bytes) throws IOException {
+        if (exists() && usableBytes() < Math.max(SMALL_BYTES, bytes + PAGE_BYTES)) {
+            synchronized (this) {
+                shrinkTo(segmentBytes);
+                shrinkTo(Math.max(0, size - lackingBytes(bytes)));
             }
-            size = segmentBytes;
+        }
+    }
+
+    /** {@return how much space is missing for a small file, which may grow by a page; in whole pages} */
+    private long lackingBytes(long fileBytes) {
+        return fileBytes == 0 ? 0 : Math.max(0, fileBytes + PAGE_BYTES - wholePages(usableBytes()));
+    }
+
+    private long usableBytes() {
+        try {
+            return disk.usableBytes();
+        } catch (IOException e) {
+            LOG.debug("{}: the free space is unknown", disk.describe(""), e); // SpaceGauge warns about that once.
+            return Long.MAX_VALUE;
+        }
+    }
+
+    private static long wholePages(long bytes) {
+        return bytes / PAGE_BYTES * PAGE_BYTES;
+    }
+
+    private void shrinkTo(long bytes) throws IOException {
+        if (size > bytes) {
+            try (DiskFile file = disk.open(FILE, true)) {
+                file.truncate(bytes);
+                size = bytes;
+                file.force(true); // The file system reuses the space only after the truncation is durable.
+            }
         }
     }
 }

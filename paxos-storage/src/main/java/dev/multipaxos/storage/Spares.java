@@ -91,6 +91,17 @@ final class Spares {
         background.execute(() -> make(segment));
     }
 
+    /** {@return whether a journal of this length can end in more than a start could copy into a minimal reserve} */
+    boolean needsWholeReserve(long journalBytes) {
+        return journalBytes > Reserve.MINIMAL_SEGMENT_BYTES / 2 && !reserve.isWhole();
+    }
+
+    /** {@return the size of the segments that are ready or would fit on the disk, without the reserve} */
+    synchronized long availableBytes() {
+        long usable = Math.min(gauge.space().usableBytes(), Long.MAX_VALUE / 2);
+        return (ready.size() + Math.max(0, usable - Reserve.SMALL_BYTES) / bytes) * bytes;
+    }
+
     private synchronized boolean isPrepared() {
         return !ready.isEmpty() && reserve.isWhole();
     }
@@ -234,7 +245,7 @@ final class Spares {
         made(false);
         DiskFile reserved = reserve.become(Segment.name(segment), bytesMin);
         if (reserved != null) {
-            return new Spare(segment, bytes, false, reserved);
+            return new Spare(segment, Math.toIntExact(reserved.size()), false, reserved);
         } else if (full != null) {
             throw full;
         }

@@ -150,13 +150,12 @@ final class StorageDirectory {
     }
 
     private void write(Owner next) throws IOException {
-        identityFile(disk, next.format()).write(next.encode());
+        identityFile(disk, next.format()).write(next.encode(), reserve);
     }
 
     /** Makes a new manifest durable, on a full disk, too. */
     void replaceManifest(Manifest next) throws IOException {
-        reserve.makeSmallRoom();
-        manifestFile().write(next.encode());
+        manifestFile().write(next.encode(), reserve);
         manifest = next;
     }
 

@@ -56,40 +56,44 @@ final class TailCopy {
      * @return the segment that is now the last one
      */
     Segment copy(SegmentScan scan, Segment old, long from, long to, int crc, long firstBatch) throws IOException {
-        int bytes = Math.max(directory.segmentBytes(), SegmentHeader.roundUp(SegmentHeader.BYTES + to - from));
-        SegmentHeader header = new SegmentHeader(
-                old.header.node(),
-                old.header.cluster(),
-                old.header.storageId(),
-                directory.newSegment(),
-                bytes,
-                old.position(from),
-                old.header.segment(),
-                (int) from,
-                crc,
-                firstBatch,
-                false,
-                SegmentKeys.behind(
-                        old.header.keys(), from, to, directory.keyring().beginSegment()));
-        Segment copy = new Segment(header);
-        try (DiskFile file = create(unfinished(copy.name), bytes)) {
+        long id = directory.newSegment();
+        String name = unfinished(Segment.name(id));
+        int needed = SegmentHeader.roundUp(SegmentHeader.BYTES + to - from);
+        boolean full = disk.usableBytes() - Reserve.SMALL_BYTES < Math.max(directory.segmentBytes(), needed);
+        Reserve reserve = directory.reserve();
+        DiskFile reserved = full ? reserve.become(name, needed) : null; // cutOff gives back nearly as much space
+        Segment copy;
+        try (DiskFile file = reserved == null ? disk.create(name) : reserved) {
+            int bytes = reserved != null
+                    ? Math.toIntExact(reserved.size())
+                    : Math.max(needed, full ? reserve.minimalSegmentBytes() : directory.segmentBytes());
+            SegmentHeader header = new SegmentHeader(
+                    old.header.node(),
+                    old.header.cluster(),
+                    old.header.storageId(),
+                    id,
+                    bytes,
+                    old.position(from),
+                    old.header.segment(),
+                    (int) from,
+                    crc,
+                    firstBatch,
+                    false,
+                    SegmentKeys.behind(
+                            old.header.keys(), from, to, directory.keyring().beginSegment()));
+            copy = new Segment(header);
             Writes.all(file, header.encode(), 0);
             copyRecords(scan, from, to, crc, copy, file);
-            Writes.zeros(file, written, bytes);
+            if (reserved == null) {
+                Writes.zeros(file, written, bytes);
+            }
             file.force(true);
         }
         disk.syncDirectory();
-        directory.replaceManifest(directory.manifest().with(header.segment(), old.position(to)));
-        disk.rename(unfinished(copy.name), copy.name);
+        directory.replaceManifest(directory.manifest().with(id, old.position(to)));
+        disk.rename(name, copy.name);
         disk.syncDirectory();
         return copy;
-    }
-
-    /** On a full disk the reserve stands in; {@link #cutOff} gives back nearly as much. */
-    private DiskFile create(String name, int bytes) throws IOException {
-        boolean full = disk.usableBytes() - Reserve.SMALL_BYTES < bytes;
-        DiskFile reserved = full ? directory.reserve().become(name, bytes) : null;
-        return reserved == null ? disk.create(name) : reserved;
     }
 
     private void copyRecords(SegmentScan scan, long from, long to, int crcBefore, Segment copy, DiskFile file)

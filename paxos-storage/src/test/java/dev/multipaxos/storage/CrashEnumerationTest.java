@@ -238,7 +238,9 @@ class CrashEnumerationTest {
             life.isKilled();
             assertThat(life.disk.files()).containsKey(Reserve.FILE);
             life.begin();
-            assertThat(life.disk.files()).as("the reserve has become a segment").doesNotContainKey(Reserve.FILE);
+            assertThat(life.disk.files().get(Reserve.FILE))
+                    .as("the reserve has become a segment, and a new one has taken the space that was released")
+                    .hasSizeBetween(Reserve.SMALL_BYTES, Fixture.SEGMENT_BYTES + Reserve.SMALL_BYTES - 1);
             life.appendAndSync(slots, 1, 300);
             life.free();
             life.appendAndSync(slots, 3, 1700);

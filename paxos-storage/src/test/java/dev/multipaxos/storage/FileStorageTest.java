@@ -58,8 +58,9 @@ class FileStorageTest {
     @Test
     void a_sync_is_one_write_and_one_force_whatever_was_appended() throws Exception {
         MemoryDisk disk = new MemoryDisk();
+        // The background thread never runs, so the writes that enlarge the reserve are not counted.
         try (FileStorage storage =
-                FileStorage.on(disk, Runnable::run, Fixture.ids(1)).withSegmentBytes(4 << 20)) {
+                FileStorage.on(disk, work -> {}, Fixture.ids(1)).withSegmentBytes(4 << 20)) {
             start(storage);
             int writes = disk.writes;
             int forces = disk.forces;

@@ -147,6 +147,7 @@ class InspectionTest extends SmallSegments {
                 "record 1 8",
                 "record 2 9",
                 line("end", only, 8480, 0),
+                "other RESERVE 81920",
                 "snapshot 1 5 65536",
                 "other unknown 3");
         assertThat(look().lines).isEqualTo(expected);
@@ -315,7 +316,7 @@ class InspectionTest extends SmallSegments {
         isDamaged(file, 0, file);
         disk.rename(file, file + ".dismissed");
         assertThat(look().of("damage")).isEmpty();
-        assertThat(look().of("other")).containsExactly(line("other", file + ".dismissed", 70));
+        assertThat(look().of("other")).containsExactly("other RESERVE 81920", line("other", file + ".dismissed", 70));
     }
 
     @Test

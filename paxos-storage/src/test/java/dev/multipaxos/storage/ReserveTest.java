@@ -46,8 +46,8 @@ class ReserveTest {
     }
 
     @ParameterizedTest
-    @ValueSource(ints = {SEGMENT_BYTES - 1, SEGMENT_BYTES, WHOLE_BYTES, WHOLE_BYTES + 1})
-    void a_start_keeps_one_that_was_made_for_segments_of_this_size(int bytes) throws IOException {
+    @ValueSource(ints = {SEGMENT_BYTES - 1, SEGMENT_BYTES, WHOLE_BYTES, WHOLE_BYTES + 1, WHOLE_BYTES + 4096})
+    void a_start_keeps_one_of_whole_pages_that_is_not_too_large(int bytes) throws IOException {
         disk.put(Reserve.FILE, new byte[bytes]);
         reserve.open();
         assertThat(disk.used()).isEqualTo(bytes == SEGMENT_BYTES || bytes == WHOLE_BYTES ? bytes : 0);

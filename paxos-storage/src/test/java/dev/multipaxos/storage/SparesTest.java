@@ -4,6 +4,7 @@ import static dev.multipaxos.storage.Fixture.SEGMENT_BYTES;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 
+import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.spi.DiskSpace.Level;
 import dev.multipaxos.storage.Fixture.Stored;
 import dev.multipaxos.storage.MemoryDisk.Survivors;
@@ -83,10 +84,12 @@ class SparesTest extends SmallSegments {
     @Test
     void a_disk_without_room_for_the_reserve_and_the_small_files_is_full() throws Exception {
         write(1, 2);
+        leave(0);
+        storage.require(Bytes.utf8("takes space from the reserve"));
         leave(2 * (SEGMENT_BYTES + Reserve.SMALL_BYTES) - 1);
         work();
         assertThat(disk.spares()).hasSize(1);
-        assertThat(disk.list()).doesNotContain(Reserve.FILE);
+        assertThat(disk.bytes(Reserve.FILE)).hasSize(SEGMENT_BYTES);
         assertThat(storage.space().level()).isEqualTo(Level.FULL);
     }
 

@@ -59,6 +59,12 @@ public final class GroupSnapshots implements HostedSnapshots {
         return true;
     }
 
+    /** {@return the size of the small snapshot; 0 if there is none} */
+    long smallBytes() {
+        StateRecord state = small;
+        return state == null ? 0 : state.content().length();
+    }
+
     /** Appends the small snapshot, if there is one. Storage thread. {@return about how many bytes that were} */
     long restate() throws StorageException {
         StateRecord state = small;
@@ -220,12 +226,12 @@ public final class GroupSnapshots implements HostedSnapshots {
 
         @Override
         public Id commit() throws StorageException {
-            if (file == null && fileBytes == 0) {
+            if (file == null && fileBytes == 0 && journal.hasRoomFor(begun.size())) {
                 StateRecord state = new StateRecord(slot, Bytes.wrap(begun.toByteArray()));
                 Id id = idOf(group, state);
                 prove(new SmallReader(id, state.content()));
                 if (keep(state)) {
-                    journal.later(GroupSnapshots.this::restate);
+                    journal.appendLater(begun.size(), GroupSnapshots.this::restate);
                     return id;
                 }
             }

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * Keeps the journal short. A segment can go only when every group can do without it, so a sweep visits them all: each
  * takes a snapshot if it has executed something, and says again what touches no slot. What a group still needs of the
  * time before the last sweep is appended again, be it that the group has stopped, lacks a quorum, or cannot write a
- * snapshot. Then the storage is trimmed once.
+ * snapshot. Then the storage is trimmed once. On a full disk the sweep pauses until its next step fits.
  *
  * <p>Owned by the storage thread, which does a little of it between two forces.
  */
@@ -26,6 +26,9 @@ final class JournalSweep {
 
     private static final int ASKED_MAX = 256;
     private static final int STEP_BYTES = 128 << 10;
+
+    /** About the most that a group appends again besides its snapshot and its log. */
+    private static final int RESTATED_BYTES = 512;
 
     /** Where room is short or the journal damaged, sweeps are so far apart, and wait no longer for a snapshot. */
     private static final long URGENT_NANOS = 10_000_000_000L;
@@ -64,7 +67,21 @@ final class JournalSweep {
     }
 
     boolean hasWork() {
-        return isUnderWay && (copy != null || !ready.isEmpty() || asked.isEmpty() || mayVisit());
+        return isUnderWay && (mayAppend() || isComplete() || mayVisit());
+    }
+
+    private boolean isComplete() {
+        return copy == null && ready.isEmpty() && asked.isEmpty() && unvisited.isEmpty();
+    }
+
+    /** {@return whether a group waits for its records to be appended again, and the disk has room for the next step} */
+    private boolean mayAppend() {
+        GroupStorage next = copy != null ? copy.part() : ready.peek();
+        if (next == null) {
+            return false;
+        }
+        long logBytes = copy == null ? 0 : Math.min(next.logBytes(), GroupStorage.READ_BYTES);
+        return journal.hasRoomFor(logBytes + next.snapshots().smallBytes() + RESTATED_BYTES);
     }
 
     private boolean mayVisit() {
@@ -77,6 +94,7 @@ final class JournalSweep {
     }
 
     void step(long nowNanos) throws StorageException {
+        journal.measureRoom();
         if (!isUnderWay) {
             beginIfDue(nowNanos);
             return;
@@ -92,14 +110,15 @@ final class JournalSweep {
             visit(unvisited.remove(), nowNanos);
         }
         long until = repeatedBytes + STEP_BYTES;
-        while (repeatedBytes < until && (copy != null || !ready.isEmpty())) {
+        while (repeatedBytes < until && mayAppend()) {
             if (copy == null) {
                 pass(ready.remove());
             } else {
                 goOn(copy);
             }
+            journal.measureRoom();
         }
-        if (copy == null && ready.isEmpty() && asked.isEmpty() && unvisited.isEmpty()) {
+        if (isComplete()) {
             end(nowNanos);
         }
     }

@@ -43,6 +43,8 @@ public final class SharedJournal {
     private boolean unsynced;
     private boolean hasRolled;
     private volatile long position;
+    private volatile long appendableBytes = Long.MAX_VALUE; // limited only while the disk is full
+    private final AtomicLong queuedSnapshotBytes = new AtomicLong();
 
     /**
      * Touches nothing yet: the catalog opens the storage.
@@ -130,6 +132,21 @@ public final class SharedJournal {
         wake.run();
     }
 
+    /** {@return whether optional records of this size fit. A full disk must keep its last space for promises} */
+    boolean hasRoomFor(long bytes) {
+        return appendableBytes - queuedSnapshotBytes.get() >= bytes;
+    }
+
+    /** Has the storage thread append a small snapshot, whose space counts as taken from now on. */
+    void appendLater(long bytes, Chore append) {
+        queuedSnapshotBytes.addAndGet(bytes);
+        later(() -> {
+            append.run();
+            measureRoom();
+            queuedSnapshotBytes.addAndGet(-bytes);
+        });
+    }
+
     void whenDurable(Runnable then) {
         later(() -> awaiting.add(then));
     }
@@ -154,6 +171,11 @@ public final class SharedJournal {
 
     boolean hasChores() {
         return !chores.isEmpty();
+    }
+
+    /** Updates what {@link #hasRoomFor} relies on. */
+    void measureRoom() {
+        appendableBytes = storage.space().isFull() ? storage.appendableBytes() : Long.MAX_VALUE;
     }
 
     void doChores() throws StorageException {
