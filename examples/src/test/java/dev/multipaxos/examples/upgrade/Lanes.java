@@ -16,9 +16,17 @@ final class Lanes implements StateMachine<String, String> {
 
     static final int HALTED = 3;
 
+    /** {@link #text} begins with this while no command was lost or executed twice. */
+    static final String CORRECT = "nothing is wrong; ";
+
     private final Map<String, Long> lanes = new TreeMap<>();
     private String wrong = "nothing";
     private volatile boolean halts;
+
+    /** {@return a command of about 2 KB, so that a few of them fill a segment of the journal} */
+    static String paddedCommand(String lane, long number) {
+        return lane + " " + number + ";" + " ".repeat(2_000);
+    }
 
     /** The next command ends the process while it is executed: it is in the log, and nobody gets an answer. */
     void haltAtNext() {

@@ -28,6 +28,7 @@ final class Program implements AutoCloseable {
                 "-XX:+UseSerialGC",
                 "-XX:TieredStopAtLevel=1",
                 "-Dkv.log=INFO",
+                "-Djava.io.tmpdir=" + log.getParent(), // A killed process leaves SQLite's native library there.
                 "-Dlogback.configurationFile="
                         + Path.of("src/test/resources/logback-test.xml").toAbsolutePath(),
                 "-cp",

@@ -1,5 +1,6 @@
 package dev.multipaxos.examples.upgrade;
 
+import static dev.multipaxos.examples.upgrade.MixedCluster.PATIENCE;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -15,17 +16,19 @@ import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
-import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.List;
-import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Objects;
+import java.util.StringJoiner;
 import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.CleanupMode;
@@ -40,38 +43,51 @@ import org.junit.jupiter.params.provider.MethodSource;
 @Timeout(value = 300, threadMode = Timeout.ThreadMode.SEPARATE_THREAD) // a program that hangs cannot be interrupted
 class UpgradeIT {
 
-    private static final Duration PATIENCE = Duration.ofSeconds(90);
-    private static final int MORE = 25;
-    private static final Pattern LANE = Pattern.compile("(\\w+)=(\\d+)");
+    @TempDir
+    private static Path programs;
 
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)
     private Path place;
 
-    private final Map<Integer, Program> members = new TreeMap<>();
-    private final List<Program> clients = new ArrayList<>();
-    private String founders = "";
+    private MixedCluster cluster;
 
     static List<String> versions() throws IOException {
         return Version.earlier();
     }
 
-    private Version earlier(String version) {
-        return Version.earlier(version, place.resolve("programs"));
+    /** {@return the versions with membership changes, stores of state machines, hosts, SQL and ranges} */
+    static List<String> versionsWithServices() throws IOException {
+        return versions().stream().filter(Version::hasServices).toList();
     }
 
-    private Version today() {
-        return Version.today(place.resolve("programs"));
+    static List<String> versionsWithFixedMembers() throws IOException {
+        return versions().stream().filter(name -> !Version.hasServices(name)).toList();
+    }
+
+    private static Version earlier(String version) {
+        return Version.earlier(version, programs.resolve(version));
+    }
+
+    /** {@return today's library, with the programs that were compiled for an earlier version} */
+    private static Version today(String version) {
+        return Version.today(programs.resolve(version));
+    }
+
+    @BeforeAll
+    static void compilePrograms() throws IOException {
+        for (String version : versions()) {
+            earlier(version).compile(Files.createDirectory(programs.resolve(version)));
+        }
     }
 
     @BeforeEach
-    void makeRoom() throws IOException {
-        Files.createDirectory(place.resolve("programs"));
+    void createCluster() {
+        cluster = new MixedCluster(place);
     }
 
     @AfterEach
     void killAll() {
-        clients.forEach(Program::kill);
-        members.values().forEach(Program::kill);
+        cluster.killAll();
     }
 
     /**
@@ -81,74 +97,66 @@ class UpgradeIT {
     @ParameterizedTest
     @MethodSource("versions")
     void members_are_upgraded_one_by_one_under_load_and_go_back(String version) throws IOException {
-        earlier(version).compile(place.resolve("programs"));
         List<Integer> ports = FreePorts.find(3);
-        founders = "1=127.0.0.1:%d,2=localhost:%d,3=LocalHost:%d".formatted(ports.toArray());
+        cluster.configure("1=127.0.0.1:%d,2=localhost:%d,3=LocalHost:%d".formatted(ports.toArray()));
         for (int id = 1; id <= 3; id++) {
-            start(id, earlier(version));
+            cluster.start(id, earlier(version));
         }
-        startClient("then", 4, earlier(version));
-        startClient("now", 4, today());
-        awaitMore();
+        cluster.startClient("then", 4, earlier(version));
+        cluster.startClient("now", 4, today(version));
+        cluster.awaitMore();
         for (int id = 1; id <= 3; id++) {
-            awaitCaughtUp(id);
+            cluster.awaitCaughtUp(id);
         }
 
-        replace(1, today());
-        member(2).kill();
+        cluster.replace(1, today(version));
+        cluster.member(2).kill();
         damage(2);
-        replace(2, today());
-        assertThat(log(2)).contains("is damaged");
-        replace(3, today());
+        cluster.replace(2, today(version));
+        assertThat(cluster.log(2)).contains("is damaged");
+        cluster.replace(3, today(version));
         for (int id = 1; id <= 3; id++) {
-            replace(id, earlier(version));
+            cluster.replace(id, earlier(version));
         }
 
-        Map<String, Long> acknowledged = new TreeMap<>();
-        for (Program client : clients) {
-            acknowledged.putAll(lanes(client.ask("stop")));
-        }
-        for (int id = 1; id <= 3; id++) {
-            awaitCaughtUp(id);
-            assertThat(member(id).ask("state")).isEqualTo("nothing is wrong; " + acknowledged);
-        }
+        cluster.stopClientsAndVerify();
     }
 
     /** An earlier version cannot read what the log says of the members. */
     @ParameterizedTest
-    @MethodSource("versions")
+    @MethodSource("versionsWithFixedMembers")
     void an_earlier_member_takes_part_until_the_members_change(String version) throws IOException {
-        earlier(version).compile(place.resolve("programs"));
         List<Integer> ports = FreePorts.find(4);
-        founders = "1=127.0.0.1:%d,2=127.0.0.1:%d,3=127.0.0.1:%d".formatted(ports.toArray());
-        start(1, today());
-        start(2, today());
-        start(3, earlier(version));
-        startClient("now", 4, today());
-        awaitMore();
-        member(3).kill(); // it may have led, and whoever joins does not hear it
-        awaitMore();
-        start(3, earlier(version));
-        awaitCaughtUp(3);
+        cluster.configure("1=127.0.0.1:%d,2=127.0.0.1:%d,3=127.0.0.1:%d".formatted(ports.toArray()));
+        cluster.start(1, today(version));
+        cluster.start(2, today(version));
+        cluster.start(3, earlier(version));
+        cluster.startClient("now", 4, today(version));
+        cluster.awaitMore();
+        cluster.member(3).kill(); // it may have led, and whoever joins does not hear it
+        cluster.awaitMore();
+        cluster.start(3, earlier(version));
+        cluster.awaitCaughtUp(3);
         try (PaxosNode<String, String> added = PaxosNode.builder(new Lanes(), Codec.utf8(), Codec.utf8())
                 .join(new Member(4, "127.0.0.1:" + ports.get(3)), "127.0.0.1:" + ports.get(0))
-                .storage(FileStorage.at(directory(4)))
+                .storage(FileStorage.at(cluster.directory(4)))
                 .transport(NettyTransport.tcp())
                 .start()) {
             MembershipChange change = added.members().add(4);
             await().atMost(PATIENCE)
                     .untilAsserted(() -> assertThat(change.progress().why())
                             .contains("node 3 ", "runs a version of the library that does not know changes"));
-            awaitMore();
-            member(3).kill();
+            cluster.awaitMore();
+            cluster.member(3).kill();
             assertThat(change.future().join()).containsExactly(1, 2, 3, 4);
-            awaitMore();
+            cluster.awaitMore();
 
-            start(3, earlier(version));
-            await().atMost(PATIENCE).until(() -> log(3).contains("start it with the library of the other members"));
-            member(3).kill();
-            start(3, today());
-            awaitCaughtUp(3);
+            cluster.start(3, earlier(version));
+            await().atMost(PATIENCE)
+                    .until(() -> cluster.log(3).contains("start it with the library of the other members"));
+            cluster.member(3).kill();
+            cluster.start(3, today(version));
+            cluster.awaitCaughtUp(3);
         }
     }
 
@@ -157,123 +165,151 @@ class UpgradeIT {
     @MethodSource("versions")
     void a_command_that_was_executed_and_not_answered_is_not_executed_again(String version) throws IOException {
         executeOneWithoutAnswer(version);
-        start(1, today());
-        awaitCaughtUp(1);
-        awaitMore();
-        awaitCaughtUp(1);
+        cluster.start(1, today(version));
+        cluster.awaitCaughtUp(1);
+        cluster.awaitMore();
+        cluster.awaitCaughtUp(1);
     }
 
     @ParameterizedTest
     @MethodSource("versions")
     void a_journal_with_a_torn_tail_opens_with_all_that_was_acknowledged(String version) throws IOException {
         executeOneWithoutAnswer(version);
-        long open = acknowledged().values().iterator().next() + 1;
+        long open = cluster.acknowledged().values().iterator().next() + 1;
         Place torn = find(1, "then1 (" + open + ");").lastEntry().getValue();
         try (RandomAccessFile journal = new RandomAccessFile(torn.file().toFile(), "rw")) {
             journal.seek(torn.at() + 3);
             journal.write(new byte[Math.toIntExact(journal.length() - torn.at() - 3)]);
         }
-        start(1, today());
-        awaitCaughtUp(1);
-        awaitMore();
-        awaitCaughtUp(1);
-        assertThat(log(1)).contains("a write that was not finished");
+        cluster.start(1, today(version));
+        cluster.awaitCaughtUp(1);
+        cluster.awaitMore();
+        cluster.awaitCaughtUp(1);
+        assertThat(cluster.log(1)).contains("a write that was not finished");
     }
 
     /** A cluster of one, with a snapshot in the middle, that ends while it executes its last command. */
     private void executeOneWithoutAnswer(String version) throws IOException {
-        earlier(version).compile(place.resolve("programs"));
-        founders = "1=127.0.0.1:" + FreePorts.find(1).get(0);
-        start(1, earlier(version));
-        startClient("then", 1, earlier(version));
-        awaitMore();
-        assertThat(member(1).ask("snapshot")).isNotEqualTo("0");
-        awaitMore();
-        assertThat(member(1).ask("halt")).isEqualTo("at the next command");
-        assertThat(member(1).awaitEnd()).isEqualTo(Lanes.HALTED);
+        cluster.configure("1=127.0.0.1:" + FreePorts.find(1).get(0));
+        cluster.start(1, earlier(version));
+        cluster.startClient("then", 1, earlier(version));
+        cluster.awaitMore();
+        assertThat(cluster.member(1).ask("snapshot")).isNotEqualTo("0");
+        cluster.awaitMore();
+        assertThat(cluster.member(1).ask("halt")).isEqualTo("at the next command");
+        assertThat(cluster.member(1).awaitEnd()).isEqualTo(Lanes.HALTED);
     }
 
-    private void replace(int id, Version version) {
-        member(id).close();
-        awaitMore();
-        start(id, version);
-        awaitCaughtUp(id);
-        awaitMore();
+    /** No other member can repair anything, and the client's session must survive with the data. */
+    @ParameterizedTest
+    @MethodSource("versionsWithServices")
+    void data_of_a_store_a_host_sql_and_ranges_opens_whole_after_a_kill(String version) {
+        bootstrap(1, earlier(version), ServiceKind.values());
+        cluster.startClient("then", 2, earlier(version));
+        cluster.awaitMore();
+        snapshot(1);
+        cluster.awaitMore();
+        cluster.member(1).kill();
+
+        cluster.start(1, today(version));
+        cluster.awaitCaughtUp(1);
+        cluster.awaitMore();
+        cluster.member(1).kill(); // The second start reads what the first one has made of the earlier data.
+        cluster.start(1, today(version));
+        cluster.awaitMore();
+        cluster.stopClientsAndVerify();
     }
 
-    private Program member(int id) {
-        return Objects.requireNonNull(members.get(id));
-    }
+    @ParameterizedTest
+    @MethodSource("versionsWithServices")
+    void stores_hosts_sql_and_ranges_are_upgraded_member_by_member_under_load(String version) {
+        bootstrap(3, earlier(version), ServiceKind.values());
+        cluster.startClient("then", 2, earlier(version));
+        cluster.startClient("now", 1, today(version));
+        cluster.awaitMore();
+        cluster.awaitCaughtUp(1);
+        snapshot(1); // The other members start from their journals alone.
 
-    private void start(int id, Version version) {
-        members.put(
-                id,
-                new Program(
-                        version,
-                        logFile(id),
-                        LanesMember.class,
-                        Integer.toString(id),
-                        founders,
-                        directory(id).toString()));
-    }
-
-    private Path logFile(int id) {
-        return place.resolve("member-" + id + ".log");
-    }
-
-    private String log(int id) throws IOException {
-        return Files.readString(logFile(id));
-    }
-
-    private Path directory(int id) {
-        return place.resolve("member-" + id);
-    }
-
-    private void startClient(String name, int lanes, Version version) {
-        List<String> arguments = new ArrayList<>(List.of(name, Integer.toString(lanes)));
-        Stream.of(founders.split(",")).forEach(member -> arguments.add(member.substring(member.indexOf('=') + 1)));
-        clients.add(new Program(
-                version, place.resolve(name + ".log"), LanesClient.class, arguments.toArray(String[]::new)));
-    }
-
-    private static Map<String, Long> lanes(String text) {
-        Map<String, Long> lanes = new TreeMap<>();
-        for (Matcher lane = LANE.matcher(text); lane.find(); ) {
-            lanes.put(lane.group(1), Long.parseLong(lane.group(2)));
+        for (int id = 1; id <= 3; id++) {
+            cluster.awaitCaughtUp(id % 3 + 1);
+            cluster.replace(id, today(version));
         }
-        return lanes;
+        cluster.stopClientsAndVerify();
     }
 
-    /** What every client has got answers for. */
-    private Map<String, Long> acknowledged() {
-        Map<String, Long> all = new TreeMap<>();
-        for (Program client : clients) {
-            String text = client.ask("how far?");
-            assertThat(text).doesNotContain("Exception");
-            all.putAll(lanes(text));
+    @ParameterizedTest
+    @MethodSource("versionsWithServices")
+    void a_store_installs_snapshots_from_the_other_version(String version) {
+        bootstrap(3, earlier(version), ServiceKind.STORE);
+        cluster.startClient("then", 2, earlier(version));
+        cluster.awaitMore();
+        for (int id = 1; id <= 3; id++) {
+            cluster.awaitCaughtUp(id);
         }
-        return all;
+
+        catchUpBySnapshot(1, today(version), earlier(version));
+        catchUpBySnapshot(2, earlier(version), today(version));
+        cluster.replace(2, today(version));
+        cluster.stopClientsAndVerify();
     }
 
-    private static boolean isBehind(Map<String, Long> lanes, Map<String, Long> goal) {
-        return goal.entrySet().stream().anyMatch(lane -> lanes.getOrDefault(lane.getKey(), 0L) < lane.getValue());
+    /** Keeps a member down until the two others have trimmed what it lacks, and have dropped it from memory. */
+    private void catchUpBySnapshot(int lagging, Version ofLagging, Version ofOthers) {
+        cluster.member(lagging).close();
+        cluster.awaitMore();
+        for (int id = 1; id <= 3; id++) {
+            if (id != lagging) {
+                cluster.awaitCaughtUp(id);
+                snapshot(id);
+                cluster.awaitMore();
+                cluster.member(id).close();
+                cluster.start(id, ofOthers);
+                cluster.awaitMore();
+            }
+        }
+        cluster.start(lagging, ofLagging);
+        cluster.awaitCaughtUp(lagging);
+        assertThat(cluster.member(lagging).ask("installs")).isNotEqualTo("0");
     }
 
-    /** Waits until every lane of every client has got on. */
-    private void awaitMore() {
-        Map<String, Long> goal = acknowledged();
-        goal.replaceAll((lane, number) -> number + MORE);
-        await("answers up to " + goal).atMost(PATIENCE).until(() -> !isBehind(acknowledged(), goal));
+    @ParameterizedTest
+    @MethodSource("versionsWithServices")
+    void a_node_joins_through_a_member_of_the_other_version(String version) {
+        List<String> addresses =
+                FreePorts.find(4).stream().map(port -> "127.0.0.1:" + port).toList();
+        cluster.configureServices("STORE/1=%s,2=%s".formatted(addresses.toArray()));
+        cluster.start(1, earlier(version));
+        cluster.start(2, earlier(version));
+        cluster.startClient("then", 2, earlier(version));
+        cluster.awaitMore();
+        snapshot(1);
+        snapshot(2);
+
+        cluster.join(3, today(version), addresses.get(2), addresses.get(0));
+        cluster.awaitCaughtUp(3);
+        cluster.join(4, earlier(version), addresses.get(3), addresses.get(2));
+        cluster.awaitCaughtUp(4);
+        cluster.replace(1, today(version)); // Meanwhile the quorum needs both new members.
+        cluster.stopClientsAndVerify();
     }
 
-    /** Waits until a member has executed all that is acknowledged by now. */
-    private void awaitCaughtUp(int id) {
-        Map<String, Long> goal = acknowledged();
-        await("member " + id + " at " + goal).atMost(PATIENCE).until(() -> {
-            String state = member(id).ask("state");
-            assertThat(state).startsWith("nothing is wrong; ");
-            return !isBehind(lanes(state), goal) && !member(id).ask("leader").equals("0");
-        });
+    private void bootstrap(int size, Version version, ServiceKind... services) {
+        Iterator<Integer> ports = FreePorts.find(size * services.length).iterator();
+        StringJoiner founders = new StringJoiner(";");
+        for (ServiceKind service : services) {
+            founders.add(IntStream.rangeClosed(1, size)
+                    .mapToObj(id -> id + "=127.0.0.1:" + ports.next())
+                    .collect(Collectors.joining(",", service + "/", "")));
+        }
+        cluster.configureServices(founders.toString());
+        for (int id = 1; id <= size; id++) {
+            cluster.start(id, version);
+        }
+        assertThat(cluster.member(1).ask("set up")).isEqualTo(ServiceMember.DONE);
+    }
+
+    private void snapshot(int id) {
+        assertThat(cluster.member(id).ask("snapshot")).isEqualTo(ServiceMember.DONE);
     }
 
     private record Place(Path file, long at) {}
@@ -292,7 +328,7 @@ class UpgradeIT {
     /** Where a member's journal has commands, by their numbers. */
     private NavigableMap<Long, Place> find(int id, String command) throws IOException {
         NavigableMap<Long, Place> found = new TreeMap<>();
-        try (Stream<Path> files = Files.list(directory(id))) {
+        try (Stream<Path> files = Files.list(cluster.directory(id))) {
             for (Path file : files.toList()) {
                 if (file.getFileName().toString().startsWith("journal-")) {
                     Matcher commands = Pattern.compile(command).matcher(Files.readString(file, ISO_8859_1));

@@ -3,6 +3,8 @@ package dev.multipaxos.examples.upgrade;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.multipaxos.PaxosNode;
+import dev.multipaxos.ranges.Ranges;
+import dev.multipaxos.sql.SqlDatabase;
 import dev.multipaxos.storage.FileStorage;
 import dev.multipaxos.transport.netty.NettyTransport;
 import java.io.File;
@@ -23,6 +25,17 @@ record Version(String name, List<Path> classPath) {
 
     private static final Path EARLIER = Path.of("../paxos-testkit/src/test/earlier");
     private static final Path SOURCES = Path.of("src/test/java/dev/multipaxos/examples/upgrade");
+    private static final List<String> NODE_PROGRAMS = List.of("Lanes", "LanesMember", "LanesClient");
+    private static final List<String> SERVICE_PROGRAMS = List.of(
+            "Service",
+            "ServiceKind",
+            "ServiceMember",
+            "ServiceClient",
+            "StoredLanes",
+            "StoreService",
+            "HostService",
+            "SqlService",
+            "RangesService");
 
     /** Every version that is kept. */
     static List<String> earlier() throws IOException {
@@ -38,10 +51,20 @@ record Version(String name, List<Path> classPath) {
     static Version earlier(String name, Path programs) {
         return with(
                 name,
-                Stream.of("paxos-core.jar", "paxos-storage.jar", "paxos-transport-netty.jar")
-                        .map(jar -> EARLIER.resolve(name).resolve(jar))
+                Stream.of("core", "storage", "transport-netty", "sql", "ranges")
+                        .map(module -> jar(name, module))
+                        .filter(Files::exists)
                         .toList(),
                 programs);
+    }
+
+    /** {@return whether an earlier version can run every {@link Service}} */
+    static boolean hasServices(String name) {
+        return Files.exists(jar(name, "ranges"));
+    }
+
+    private static Path jar(String name, String module) {
+        return EARLIER.resolve(name).resolve("paxos-" + module + ".jar");
     }
 
     /** What this build has compiled. */
@@ -63,7 +86,7 @@ record Version(String name, List<Path> classPath) {
     }
 
     private static List<Path> library() {
-        return Stream.of(PaxosNode.class, FileStorage.class, NettyTransport.class)
+        return Stream.of(PaxosNode.class, FileStorage.class, NettyTransport.class, SqlDatabase.class, Ranges.class)
                 .map(Version::location)
                 .toList();
     }
@@ -81,9 +104,9 @@ record Version(String name, List<Path> classPath) {
     void compile(Path programs) {
         List<String> arguments =
                 new ArrayList<>(List.of("-proc:none", "-nowarn", "-d", programs.toString(), "-cp", classPathText()));
-        for (String program : List.of("Lanes", "LanesMember", "LanesClient")) {
-            arguments.add(SOURCES.resolve(program + ".java").toString());
-        }
+        Stream.concat(NODE_PROGRAMS.stream(), hasServices(name) ? SERVICE_PROGRAMS.stream() : Stream.empty())
+                .forEach(program ->
+                        arguments.add(SOURCES.resolve(program + ".java").toString()));
         assertThat(ToolProvider.getSystemJavaCompiler().run(null, null, null, arguments.toArray(String[]::new)))
                 .as("what the compiler says, for %s", name)
                 .isZero();

@@ -1,0 +1,169 @@
+package dev.multipaxos.examples.upgrade;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/** Members and clients in processes of their own, each with its own version of the library. */
+final class MixedCluster {
+
+    static final Duration PATIENCE = Duration.ofSeconds(90);
+
+    private static final int MORE = 25;
+    private static final int MORE_OF_A_SERVICE = 5; // Two lanes of padded commands fill a segment with these.
+    private static final Pattern LANE = Pattern.compile("(\\w+)=(\\d+)");
+
+    private final Path place;
+    private final Map<Integer, Program> members = new TreeMap<>();
+    private final List<Program> clients = new ArrayList<>();
+    private String founders = "";
+    private boolean runsServices; // rather than LanesMember and LanesClient
+
+    MixedCluster(Path place) {
+        this.place = place;
+    }
+
+    /** Sets the founders of a cluster of {@link LanesMember}s. */
+    void configure(String founders) {
+        this.founders = founders;
+    }
+
+    /** Sets the founders of a cluster of {@link ServiceMember}s, as {@link ServiceKind#parseFounders} reads them. */
+    void configureServices(String founders) {
+        this.founders = founders;
+        runsServices = true;
+    }
+
+    void start(int id, Version version) {
+        Class<?> program = runsServices ? ServiceMember.class : LanesMember.class;
+        members.put(
+                id,
+                new Program(
+                        version,
+                        logFile(id),
+                        program,
+                        Integer.toString(id),
+                        founders,
+                        directory(id).toString()));
+    }
+
+    /** Starts a node with a store, which asks to be added to the cluster. */
+    void join(int id, Version version, String address, String seed) {
+        members.put(
+                id,
+                new Program(
+                        version,
+                        logFile(id),
+                        ServiceMember.class,
+                        Integer.toString(id),
+                        address,
+                        directory(id).toString(),
+                        seed));
+    }
+
+    void startClient(String name, int lanes, Version version) {
+        List<String> arguments = new ArrayList<>(List.of(name, Integer.toString(lanes)));
+        if (runsServices) {
+            arguments.add(founders);
+        } else {
+            Stream.of(founders.split(",")).forEach(member -> arguments.add(member.substring(member.indexOf('=') + 1)));
+        }
+        Class<?> program = runsServices ? ServiceClient.class : LanesClient.class;
+        clients.add(new Program(version, place.resolve(name + ".log"), program, arguments.toArray(String[]::new)));
+    }
+
+    /** Stops a member and starts it with a version, while the clients go on. */
+    void replace(int id, Version version) {
+        member(id).close();
+        awaitMore();
+        start(id, version);
+        awaitCaughtUp(id);
+        awaitMore();
+    }
+
+    /** Stops the clients, and checks that each member has executed exactly what was acknowledged. */
+    void stopClientsAndVerify() {
+        clients.forEach(client -> client.ask("stop"));
+        Map<String, Long> acknowledged = acknowledged();
+        members.forEach((id, member) -> {
+            awaitCaughtUp(id);
+            String state = member.ask("state");
+            assertThat(state).startsWith(Lanes.CORRECT);
+            assertThat(lanes(state)).as("the lanes of member %d", id).isEqualTo(acknowledged);
+        });
+    }
+
+    void killAll() {
+        clients.forEach(Program::kill);
+        members.values().forEach(Program::kill);
+    }
+
+    Program member(int id) {
+        return Objects.requireNonNull(members.get(id));
+    }
+
+    private Path logFile(int id) {
+        return place.resolve("member-" + id + ".log");
+    }
+
+    String log(int id) throws IOException {
+        return Files.readString(logFile(id));
+    }
+
+    Path directory(int id) {
+        return place.resolve("member-" + id);
+    }
+
+    private static Map<String, Long> lanes(String text) {
+        Map<String, Long> lanes = new TreeMap<>();
+        for (Matcher lane = LANE.matcher(text); lane.find(); ) {
+            lanes.put(lane.group(1), Long.parseLong(lane.group(2)));
+        }
+        return lanes;
+    }
+
+    /** What every client has got answers for. */
+    Map<String, Long> acknowledged() {
+        Map<String, Long> all = new TreeMap<>();
+        for (Program client : clients) {
+            String text = client.ask("how far?");
+            assertThat(text).doesNotContain("Exception");
+            all.putAll(lanes(text));
+        }
+        return all;
+    }
+
+    private static boolean isBehind(Map<String, Long> lanes, Map<String, Long> goal) {
+        return goal.entrySet().stream().anyMatch(lane -> lanes.getOrDefault(lane.getKey(), 0L) < lane.getValue());
+    }
+
+    /** Waits until every lane of every client has got on. */
+    void awaitMore() {
+        Map<String, Long> goal = acknowledged();
+        goal.replaceAll((lane, number) -> number + (runsServices ? MORE_OF_A_SERVICE : MORE));
+        await("answers up to " + goal).atMost(PATIENCE).until(() -> !isBehind(acknowledged(), goal));
+    }
+
+    /** Waits until a member has executed all that is acknowledged by now. */
+    void awaitCaughtUp(int id) {
+        member(id).ask("leader"); // The start of its process does not count against the patience.
+        Map<String, Long> goal = acknowledged();
+        await("member " + id + " at " + goal).atMost(PATIENCE).until(() -> {
+            String state = member(id).ask("state");
+            assertThat(state).startsWith(Lanes.CORRECT);
+            return !isBehind(lanes(state), goal) && !member(id).ask("leader").equals("0");
+        });
+    }
+}

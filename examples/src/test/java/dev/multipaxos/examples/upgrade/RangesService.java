@@ -1,0 +1,121 @@
+package dev.multipaxos.examples.upgrade;
+
+import dev.multipaxos.Codec;
+import dev.multipaxos.GroupStatus;
+import dev.multipaxos.GroupType;
+import dev.multipaxos.Membership;
+import dev.multipaxos.PaxosHost;
+import dev.multipaxos.ranges.RangeServer;
+import dev.multipaxos.ranges.Ranges;
+import dev.multipaxos.ranges.Table;
+import dev.multipaxos.transport.netty.NettyTransport;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.TreeMap;
+
+/**
+ * A sorted map in two ranges. Each transaction raises the number of a lane in one range and writes a key for that step
+ * in the other. Ranges have no local reads, so a server reports the state through a client of its own.
+ */
+final class RangesService implements Service {
+
+    @Override
+    public Server start(int id, Membership founders, Path directory) {
+        RangeServer server = RangeServer.on(PaxosHost.builder()
+                        .member(id, founders)
+                        .storage(Service.storage(directory))
+                        .transport(NettyTransport.tcp())
+                        .timing(TIMING)
+                        .retention(RETENTION))
+                .start();
+        PaxosHost host = server.host();
+        RangesClient client = new RangesClient(host.address());
+        return new Server() {
+            @Override
+            public void setUp() {
+                client.ranges.split(client.table, RangesClient.STEP);
+            }
+
+            @Override
+            public String state() {
+                return client.state();
+            }
+
+            @Override
+            public int leader() {
+                return host.status().catalogLeader();
+            }
+
+            @Override
+            public void snapshot() {
+                for (GroupStatus group : host.groups()) {
+                    for (GroupType<?, ?, ?> type : host.types()) {
+                        if (type.name().equals(group.type())) {
+                            host.group(type, group.name()).snapshot().join();
+                        }
+                    }
+                }
+            }
+
+            @Override
+            public void close() {
+                client.close();
+                server.close();
+            }
+        };
+    }
+
+    @Override
+    public Client connect(String[] servers) {
+        return new RangesClient(servers);
+    }
+
+    private static final class RangesClient implements Client {
+        private static final String LAST = "last/";
+        private static final String STEP = "step/";
+
+        private final Ranges ranges;
+        private final Table<String, Long> table;
+
+        RangesClient(String... servers) {
+            ranges = Ranges.builder().servers(servers).deadline(DEADLINE).start();
+            table = ranges.table("lanes", Codec.utf8(), Codec.int64());
+        }
+
+        @Override
+        public void write(String lane, long number) {
+            ranges.transact(transaction -> {
+                transaction.put(
+                        table, LAST + lane, transaction.get(table, LAST + lane).orElse(0L) + 1);
+                transaction.put(table, STEP + lane + "/" + number, number);
+                return number;
+            });
+        }
+
+        @Override
+        public long read(String lane) {
+            return table.get(LAST + lane).orElse(0L);
+        }
+
+        String state() {
+            return ranges.view(view -> {
+                Map<String, Long> last = new TreeMap<>();
+                Map<String, Long> steps = new TreeMap<>();
+                view.scan(table).forEach(entry -> {
+                    String lane = entry.key().split("/", -1)[1];
+                    if (entry.key().startsWith(LAST)) {
+                        last.put(lane, entry.value());
+                    } else {
+                        steps.merge(lane, 1L, Long::sum);
+                    }
+                });
+                return Service.state(last, steps);
+            });
+        }
+
+        @Override
+        public void close() {
+            ranges.close();
+        }
+    }
+}

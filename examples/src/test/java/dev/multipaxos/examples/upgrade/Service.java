@@ -1,0 +1,84 @@
+package dev.multipaxos.examples.upgrade;
+
+import dev.multipaxos.Membership;
+import dev.multipaxos.Retention;
+import dev.multipaxos.Timing;
+import dev.multipaxos.storage.FileStorage;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+
+/**
+ * One way to keep {@link Lanes lanes} with the library, as a server and its client. Services are compiled for each
+ * earlier version that has hosts, SQL and ranges, so they may use only the API of the first such version.
+ */
+interface Service {
+
+    Duration DEADLINE = Duration.ofSeconds(90);
+    Timing TIMING = Timing.defaults().withCallDeadline(DEADLINE);
+
+    /** A snapshot lets the journal before it go at once. */
+    Retention RETENTION = Retention.defaults().withKeepBytes(0).withUnprovedBytes(0);
+
+    /** Starts a founding member. */
+    Server start(int id, Membership founders, Path directory);
+
+    Client connect(String[] servers);
+
+    /** {@return a storage with the smallest segments, so that the journal soon has several} */
+    static FileStorage storage(Path directory) {
+        return FileStorage.at(directory).withSegmentBytes(FileStorage.SEGMENT_BYTES_MIN);
+    }
+
+    /** {@return the state as {@link Lanes#text} writes it, given each lane's last number and its count of steps} */
+    static String state(Map<String, Long> last, Map<String, Long> steps) {
+        return (last.equals(steps) ? "nothing" : "the count of steps " + steps) + " is wrong; " + last;
+    }
+
+    /** {@return the states of several state machines as one, which begins with a wrong state if there is one} */
+    static String combine(List<String> states) {
+        return states.stream()
+                .sorted(Comparator.comparing(state -> state.startsWith(Lanes.CORRECT)))
+                .collect(Collectors.joining(" "));
+    }
+
+    /** A running member. */
+    interface Server extends AutoCloseable {
+
+        /** Creates groups or tables. It is called once, on one member of a new cluster. */
+        default void setUp() {}
+
+        /** {@return the lanes, as {@link Lanes#text} writes them} */
+        String state();
+
+        /** {@return the leader, or 0 if this member knows none} */
+        int leader();
+
+        /** Takes a snapshot of all state. */
+        void snapshot();
+
+        /** {@return how many snapshots {@link StoredLanes} has installed since the start} */
+        default int installs() {
+            throw new UnsupportedOperationException("only a node with a store counts its installs");
+        }
+
+        @Override
+        void close();
+    }
+
+    /** A remote client. Thread-safe. */
+    interface Client extends AutoCloseable {
+
+        /** Writes the next number of a lane, and returns when the cluster has acknowledged it. */
+        void write(String lane, long number);
+
+        /** {@return the last number of a lane, from a linearizable read} */
+        long read(String lane);
+
+        @Override
+        void close();
+    }
+}

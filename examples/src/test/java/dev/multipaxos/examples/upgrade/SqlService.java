@@ -1,0 +1,95 @@
+package dev.multipaxos.examples.upgrade;
+
+import dev.multipaxos.Consistency;
+import dev.multipaxos.Membership;
+import dev.multipaxos.sql.SqlBatch;
+import dev.multipaxos.sql.SqlClient;
+import dev.multipaxos.sql.SqlDatabase;
+import dev.multipaxos.sql.SqlRow;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.TreeMap;
+
+/** A SQL database. Each transaction raises the number of a lane and inserts a row for that step. */
+final class SqlService implements Service {
+
+    @Override
+    public Server start(int id, Membership founders, Path directory) {
+        SqlDatabase database = SqlDatabase.builder(directory)
+                .member(id, founders)
+                .node(node -> node.storage(Service.storage(directory.resolve("log")))
+                        .timing(TIMING)
+                        .retention(RETENTION))
+                .start();
+        return new Server() {
+            @Override
+            public void setUp() {
+                database.migrate(
+                        "001-lanes",
+                        "CREATE TABLE lane(name TEXT PRIMARY KEY, last INTEGER NOT NULL CHECK(last > 0)) STRICT",
+                        "CREATE TABLE step(lane TEXT REFERENCES lane ON DELETE CASCADE, number INTEGER,"
+                                + " PRIMARY KEY(lane, number)) STRICT");
+                database.migrate("002-index", "CREATE INDEX step_by_number ON step(number)");
+            }
+
+            @Override
+            public String state() {
+                // A local read does not wait for the migration, which this member may not have executed yet.
+                if (database.query(Consistency.LOCAL, "SELECT 1 FROM sqlite_schema WHERE name = 'step'")
+                        .isEmpty()) {
+                    return Service.state(Map.of(), Map.of());
+                }
+                Map<String, Long> last = new TreeMap<>();
+                Map<String, Long> steps = new TreeMap<>();
+                for (SqlRow row : database.query(
+                        Consistency.LOCAL,
+                        "SELECT name, last, (SELECT count(*) FROM step WHERE step.lane = name) AS steps FROM lane")) {
+                    last.put(row.getString("name"), row.getLong("last"));
+                    steps.put(row.getString("name"), row.getLong("steps"));
+                }
+                return Service.state(last, steps);
+            }
+
+            @Override
+            public int leader() {
+                return database.node().status().leader();
+            }
+
+            @Override
+            public void snapshot() {
+                database.node().snapshot().join();
+            }
+
+            @Override
+            public void close() {
+                database.close();
+            }
+        };
+    }
+
+    @Override
+    public Client connect(String[] servers) {
+        SqlClient client =
+                SqlClient.connect(settings -> settings.servers(servers).deadline(DEADLINE));
+        return new Client() {
+            @Override
+            public void write(String lane, long number) {
+                client.execute(new SqlBatch()
+                        .update("INSERT INTO lane VALUES(?, 1) ON CONFLICT DO UPDATE SET last = last + 1", lane)
+                        .update("INSERT INTO step VALUES(?, ?)", lane, number));
+            }
+
+            @Override
+            public long read(String lane) {
+                return client.query(Consistency.LINEARIZABLE, "SELECT last FROM lane WHERE name = ?", lane)
+                        .get(0)
+                        .getLong("last");
+            }
+
+            @Override
+            public void close() {
+                client.close();
+            }
+        };
+    }
+}
