@@ -140,14 +140,14 @@ final class OuterMutants {
                         "CopiedFile",
                         "RENAME_NOT_SYNCED",
                         "the directory is not synced when the manifest is replaced",
-                        "        disk.rename(temporary, name);\n        disk.syncDirectory();",
-                        "        disk.rename(temporary, name);"),
+                        "        disk.rename(name + TEMPORARY, name);\n        disk.syncDirectory();",
+                        "        disk.rename(name + TEMPORARY, name);"),
                 storage(
                         "CopiedFile",
                         "MANIFEST_NOT_FORCED",
                         "the manifest is replaced by one that is not durable yet",
-                        "            file.force(true);\n        }\n        disk.rename",
-                        "        }\n        disk.rename"),
+                        "            file.force(true);\n",
+                        ""),
                 storage(
                         "CopiedFile",
                         "MANIFEST_REPLACED_IN_PLACE",
