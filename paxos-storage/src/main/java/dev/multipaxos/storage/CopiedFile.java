@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.zip.CRC32C;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A small file that holds the same thing twice, each with a CRC, so that one bad sector does not lose it. It is replaced as
@@ -92,15 +93,20 @@ final class CopiedFile {
     }
 
     void write(ByteBuffer payload) throws IOException {
-        writeTemporary(encode(payload));
-        publish();
+        write(payload, null);
     }
 
-    /** Replaces the file, with space from the reserve if the disk is full. */
-    void write(ByteBuffer payload, Reserve reserve) throws IOException {
+    /** Replaces the file. If the disk is full, the space comes from the reserve. */
+    void write(ByteBuffer payload, @Nullable Reserve reserve) throws IOException {
         ByteBuffer pages = encode(payload);
-        reserve.withRoomFor(pages.capacity(), () -> writeTemporary(pages));
-        publish();
+        String temporary = name + TEMPORARY;
+        if (reserve == null) {
+            create(temporary, pages);
+        } else {
+            reserve.withRoomFor(pages.capacity(), () -> create(temporary, pages));
+        }
+        disk.rename(temporary, name);
+        disk.syncDirectory();
     }
 
     private ByteBuffer encode(ByteBuffer payload) {
@@ -119,8 +125,7 @@ final class CopiedFile {
         return pages;
     }
 
-    private void writeTemporary(ByteBuffer pages) throws IOException {
-        String temporary = name + TEMPORARY;
+    private void create(String temporary, ByteBuffer pages) throws IOException {
         if (disk.list().contains(temporary)) {
             disk.delete(temporary);
         }
@@ -128,11 +133,6 @@ final class CopiedFile {
             Writes.all(file, pages.clear(), 0);
             file.force(true);
         }
-    }
-
-    private void publish() throws IOException {
-        disk.rename(name + TEMPORARY, name);
-        disk.syncDirectory();
     }
 
     private static int crc(ByteBuffer pages, int at, int length) {

@@ -140,8 +140,8 @@ final class OuterMutants {
                         "CopiedFile",
                         "RENAME_NOT_SYNCED",
                         "the directory is not synced when the manifest is replaced",
-                        "        disk.rename(name + TEMPORARY, name);\n        disk.syncDirectory();",
-                        "        disk.rename(name + TEMPORARY, name);"),
+                        "        disk.rename(temporary, name);\n        disk.syncDirectory();",
+                        "        disk.rename(temporary, name);"),
                 storage(
                         "CopiedFile",
                         "MANIFEST_NOT_FORCED",
