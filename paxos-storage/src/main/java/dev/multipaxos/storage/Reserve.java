@@ -35,7 +35,6 @@ final class Reserve {
     private final int segmentBytes;
     private final int wholeBytes;
     private volatile long size; // of the file, in whole pages; 0 if there is none
-    private volatile int smallFileBytes; // of the largest small file written so far
     private int skipsLeft; // guarded by this
 
     Reserve(Disk disk, int segmentBytes) {
@@ -141,7 +140,7 @@ final class Reserve {
      * @return the segment's file, all zeros and perhaps smaller than other segments; null if the reserve is too small
      */
     synchronized @Nullable DiskFile become(String name, int bytesMin) throws IOException {
-        long bytes = Math.min(segmentBytes, size - lackingBytes(smallFileBytes));
+        long bytes = Math.min(segmentBytes, size - lackingBytes(manifestBytes()));
         if (bytes < Math.max(bytesMin, FileStorage.SEGMENT_BYTES_MIN)) {
             return null;
         }
@@ -151,6 +150,15 @@ final class Reserve {
         size = 0;
         disk.syncDirectory();
         return disk.open(name, true);
+    }
+
+    private long manifestBytes() throws IOException {
+        if (!disk.list().contains(Manifest.FILE)) {
+            return 0;
+        }
+        try (DiskFile file = disk.open(Manifest.FILE, false)) {
+            return file.size();
+        }
     }
 
     /** Writes a small file. */
@@ -165,7 +173,6 @@ final class Reserve {
      * @param write must be safe to repeat after a failure
      */
     void withRoomFor(int bytes, SmallWrite write) throws IOException {
-        smallFileBytes = Math.max(smallFileBytes, bytes);
         for (long room = bytes; ; room *= 2) {
             makeRoom(room);
             try {
