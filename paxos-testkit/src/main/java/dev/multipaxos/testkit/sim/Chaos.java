@@ -1,5 +1,6 @@
 package dev.multipaxos.testkit.sim;
 
+import dev.multipaxos.Timing;
 import dev.multipaxos.core.Ballot;
 import dev.multipaxos.core.Message;
 import java.util.ArrayList;
@@ -143,7 +144,7 @@ final class Chaos {
             case LATE_GRANTS -> delayGrants();
             case KILL -> down(node, false);
             case POWER_LOSS -> losePower(node);
-            case POWER_LOSS_OF_ALL -> simulation.nodes().forEach(each -> down(each, true));
+            case POWER_LOSS_OF_ALL -> losePowerEverywhere();
             case POWER_LOSS_AT_START -> losePowerAtStart(node);
             case ROLLING_RESTART -> rollingRestart();
             case IO_ERROR, LYING_PAGE_CACHE -> node.disk().failIn(random.nextInt(20));
@@ -159,6 +160,14 @@ final class Chaos {
             case CLOCK_JUMP -> node.clock().setWallClock(random.nextInt(40_000) - 20_000);
             case NEW_MEMBERS -> simulation.changes().strike(node, random);
             default -> throw new IllegalStateException(fault + " happens at no moment");
+        }
+    }
+
+    /** Where clocks jump, the outage also lasts longer than a session's timeout, as far as the wall clocks show. */
+    private void losePowerEverywhere() {
+        simulation.nodes().forEach(each -> down(each, true));
+        if (swarm.has(Fault.CLOCK_JUMP)) {
+            simulation.nodes().forEach(each -> each.clock().skip(Timing.SESSION_TIMEOUT.multipliedBy(2)));
         }
     }
 

@@ -1,6 +1,7 @@
 package dev.multipaxos.testkit.sim;
 
 import dev.multipaxos.runtime.loop.TimeSource;
+import java.time.Duration;
 
 /** The clocks of one node, which run at a rate of their own; its wall clock may also be wrong. */
 final class SimulatedClock implements TimeSource {
@@ -12,6 +13,7 @@ final class SimulatedClock implements TimeSource {
     private final int node;
     private final double rate;
     private long wallAheadMillis;
+    private long skippedMillis;
 
     SimulatedClock(Simulation simulation, int node, double rate) {
         this.simulation = simulation;
@@ -27,11 +29,16 @@ final class SimulatedClock implements TimeSource {
 
     @Override
     public long currentTimeMillis() {
-        return BEGINNING_MILLIS + wallAheadMillis + elapsedNanos() / 1_000_000;
+        return BEGINNING_MILLIS + skippedMillis + wallAheadMillis + elapsedNanos() / 1_000_000;
     }
 
     private long elapsedNanos() {
         return (long) (simulation.now() * 1_000 * rate);
+    }
+
+    /** Advances the wall clock over time that is not simulated. */
+    void skip(Duration time) {
+        skippedMillis += time.toMillis();
     }
 
     void setWallClock(long aheadMillis) {

@@ -26,7 +26,7 @@ import java.util.function.Consumer;
 final class Strangers {
 
     private static final int LIVES_BEHIND = 2; // a copy's next life is below what others know
-    private static final int STARTS_BEYOND = 20;
+    private static final int STARTS_MAX = 400;
     private static final int LOOKS_MAX = 50;
 
     /** What was on a node's disk in one of its lives. */
@@ -125,17 +125,22 @@ final class Strangers {
                 () -> age(node, random, looks - 1, use));
     }
 
-    /** {@return the copy after so many starts without a peer that its boot count has passed that of the original} */
+    /** {@return the copy after so many starts without a peer that its boot count and position pass the original's} */
     private SimulatedDisk startedOften(SimulatedNode node, Copy copy, SplittableRandom random) {
         SimulatedDisk disk = copy.disk.copy();
         IsolatedNode isolated = new IsolatedNode(swarm, node.clock(), random);
         try {
             long token = 0;
             long life = copy.life;
-            while (life < node.bootCount() + STARTS_BEYOND) {
+            long position = 0;
+            long original = ((Hello.Member)
+                            HelloCodec.decode(node.transport().receiver().hello(0)))
+                    .position();
+            while (life <= node.bootCount() || (position <= original && life < copy.life + STARTS_MAX)) {
                 Hello.Member hello = (Hello.Member) HelloCodec.decode(isolated.start(
                         node.id(), node.foundingRecord(), node.upgrades(), disk, new IsolatedNode.AnyState()));
                 life = hello.bootCount();
+                position = hello.position();
                 token = Objects.requireNonNull(hello.restartPoint()).token();
             }
             inflated.put(node.id(), new Inflated(copy.life, life + 1, token));
