@@ -118,6 +118,11 @@ final class CheckExpression {
         return token.text().toLowerCase(Locale.ROOT);
     }
 
+    /** {@return the tokens of the expression, from its opening parenthesis} */
+    List<Token> tokens() {
+        return tokens.subList(open, close);
+    }
+
     boolean callsDateFunction() {
         return !timeValues.isEmpty() || !omittedTimeValues.isEmpty();
     }

@@ -28,8 +28,16 @@ final class MigrationTrial {
     static void run(Connection connection, List<String> statements) throws SQLException {
         MigrationTrial trial = new MigrationTrial(connection);
         List<Schema.Created> ofLibrary = Schema.ofLibrary(connection);
+        List<String> onRowid = RowidConstraints.find(connection); // an earlier version may have accepted some
         for (String sql : statements) {
             trial.run(SqlText.statements(sql).get(0));
+        }
+        List<String> nowOnRowid = RowidConstraints.find(connection);
+        if (nowOnRowid.size() > onRowid.size()) {
+            onRowid.forEach(nowOnRowid::remove);
+            throw new SqlException.Refused(
+                    "a constraint of " + nowOnRowid.get(0) + " reads the rowid, which differs between"
+                            + " members unless it is the primary key: use a column instead");
         }
         if (!Schema.ofLibrary(connection).equals(ofLibrary)) { // SQLite accepts string literals as names, too
             throw new SqlException.Refused("names that begin with " + Schema.RESERVED + " are the library's");
