@@ -84,7 +84,7 @@ final class Diagnosis {
                     "it knows no leader" + (away.isEmpty() ? "" : ", and cannot reach nodes " + away),
                     away.isEmpty()
                             ? "An election takes a moment; if this lasts, compare which members each of them can reach"
-                            : "Start them, or look at the network");
+                            : "Start them, or look at the network and at the log for refused connections");
         }
     }
 

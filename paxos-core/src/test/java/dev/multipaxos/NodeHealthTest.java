@@ -51,7 +51,7 @@ class NodeHealthTest {
         assertThat(health.isReady()).isFalse();
         assertThat(health)
                 .hasToString(
-                        "not ready; it knows no leader, and cannot reach nodes [2, 3]. Start them, or look at the network");
+                        "not ready; it knows no leader, and cannot reach nodes [2, 3]. Start them, or look at the network and at the log for refused connections");
         assertThat(health(follower().leader(0)).problems().get(0).advice()).contains("compare which members");
         assertThat(health(follower().leader(0).awaitedFounders(List.of(3))).toString())
                 .contains("starts for the first time")

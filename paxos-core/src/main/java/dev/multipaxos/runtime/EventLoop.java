@@ -116,7 +116,7 @@ final class EventLoop implements Job {
         this.members = new MembersWatch(settings, identity, parts, lease, clock);
         this.changes = new MemberChanges(settings, identity, parts, leadership, intake.disks(), clock);
         this.silence = new Silence(settings, parts, leadership, clock);
-        this.seedCheck = new SeedCheck(settings, identity, parts.handshake()::instanceId);
+        this.seedCheck = new SeedCheck(settings, identity, parts.handshake()::instanceId, replica);
         this.frames =
                 new MemberFrames(settings, identity, parts, seedCheck, leadership, intake, changes, silence, clock);
         this.inbox = new Inbox(settings.node(), parts, leadership, intake, frames, changes, clock);
@@ -288,9 +288,13 @@ final class EventLoop implements Job {
      * question.
      */
     private boolean mayAskMembers() {
-        return parts.founding().isOver()
+        return mayRunProtocol()
                 && parts.connected().get().stream()
                         .allMatch(node -> parts.handshake().levels(node).covers(Levels.READS));
+    }
+
+    private boolean mayRunProtocol() {
+        return parts.founding().isOver() && !seedCheck.holdsSoleMember();
     }
 
     /** {@return whether values were proposed} */
@@ -328,7 +332,7 @@ final class EventLoop implements Job {
     }
 
     private void pass(long ticks, long nowNanos) {
-        for (long left = ticks; left > 0 && parts.founding().isOver(); left--) {
+        for (long left = ticks; left > 0 && mayRunProtocol(); left--) {
             driver.handle(TICK);
         }
         parts.founding().ask(nowNanos);

@@ -1,6 +1,7 @@
 package dev.multipaxos.runtime;
 
 import dev.multipaxos.PaxosException.StorageRefused;
+import dev.multipaxos.core.Replica;
 import dev.multipaxos.runtime.loop.Joining;
 import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.runtime.loop.NodeSettings;
@@ -15,12 +16,16 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
  * Checks that the seeds of a joining node belong to the cluster in its data directory. A node that is not a member stops
  * if its seeds lead only to another cluster, and takes no part in the protocol while the first requests are pending. A
  * member only logs a warning, because its cluster may need it.
+ *
+ * <p>The only member of a cluster waits for the first requests too. It needs no peer to acknowledge a command, so only a
+ * seed can reveal in time that its directory is a copy from before the cluster grew.
  *
  * <p>Owned by the event loop. Responses arrive on the transport's threads.
  */
@@ -36,19 +41,28 @@ final class SeedCheck {
     private final List<String> seeds;
     private final Set<String> awaited = ConcurrentHashMap.newKeySet();
     private final Map<String, String> foreign = new ConcurrentSkipListMap<>(); // a description of each such seed
+    private final long soleMemberTop; // the highest slot that it knew at startup; -1 unless it is the only member
+    private volatile @Nullable String outdated;
     private volatile boolean confirmed;
     private boolean pending;
     private boolean hasAsked;
     private long askedNanos;
 
-    SeedCheck(NodeSettings<?, ?> settings, NodeIdentity identity, LongSupplier instanceId) {
+    SeedCheck(NodeSettings<?, ?> settings, NodeIdentity identity, LongSupplier instanceId, Replica replica) {
         Joining joining = settings.joining();
         this.settings = settings;
         this.identity = identity;
         this.instanceId = instanceId;
-        this.seeds = joining == null ? List.of() : joining.seeds();
+        this.seeds = joining == null
+                ? List.of()
+                : joining.seeds().stream()
+                        .filter(seed -> !seed.equals(joining.address()))
+                        .toList();
         this.confirmed = seeds.isEmpty() || identity.bootCount() == 1; // a seed has just supplied the cluster
-        this.pending = !confirmed && mayStop();
+        boolean isAlone = replica.register().isOnly(identity.node());
+        this.soleMemberTop = isAlone ? Math.max(replica.top(), replica.chosenUpTo()) : -1;
+        this.pending =
+                !confirmed && mayStop() && (isAlone || !replica.register().isMember(identity.node()));
     }
 
     /** A host can hold replicas without being a member of the catalog. */
@@ -56,19 +70,30 @@ final class SeedCheck {
         return identity.group() != FoundingRecord.CATALOG;
     }
 
-    /** {@return whether the first round of requests has yet to end} */
+    /** {@return whether the first round of requests has yet to end, and the node must not take part before} */
     boolean isPending() {
-        return pending && !confirmed;
+        return pending && (!confirmed || soleMemberTop >= 0);
+    }
+
+    /** {@return whether the node is the only member, and must not elect itself or serve reads yet} */
+    boolean holdsSoleMember() {
+        return pending && soleMemberTop >= 0;
     }
 
     /**
      * Sends requests when they are due, and evaluates the responses.
      *
-     * @throws StorageRefused if the node is not a member and its seeds lead only to another cluster
+     * @throws StorageRefused if the node is not a member and its seeds lead only to another cluster, or if it runs on an
+     *     old copy of the only member's directory
      */
     void sweep(boolean isMember, long nowNanos) {
         boolean isDue = !hasAsked || nowNanos - askedNanos >= ROUND_NANOS;
-        if (hasAsked && (isDue || awaited.isEmpty())) {
+        boolean isComplete = awaited.isEmpty(); // read first, because a response is judged before it is counted
+        String reason = outdated;
+        if (reason != null) {
+            throw new StorageRefused(StorageRefused.Reason.OLD_COPY, reason);
+        }
+        if (hasAsked && (isDue || isComplete)) {
             pending = false;
             if (!confirmed && !isMember && mayStop() && !foreign.isEmpty()) {
                 throw new StorageRefused(
@@ -99,6 +124,13 @@ final class SeedCheck {
         long cluster = FoundingRecordCodec.clusterId(response.foundingRecord());
         long own = instanceId.getAsLong();
         if (cluster == identity.cluster() && !InstanceId.differ(response.instanceId(), own)) {
+            if (soleMemberTop >= 0 && response.version() > soleMemberTop) { // it would have voted for that change
+                outdated =
+                        "the directory of node " + identity.node() + " is an old copy: it ends at slot " + soleMemberTop
+                                + " with this node as the only member, but node " + response.node() + " at " + seed
+                                + " knows a change of the members in slot " + response.version()
+                                + ". Start the node with the original directory. If that is lost, replace this member";
+            }
             // Another node that was given the same wrong seed proves nothing, and neither does this node itself.
             if (response.node() != identity.node() && response.register().isMember(response.node())) {
                 confirmed = true;

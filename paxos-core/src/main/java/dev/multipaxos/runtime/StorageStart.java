@@ -109,7 +109,7 @@ final class StorageStart {
                 begin.slot(), replay, other ? founded.refusal(settings.node()) : null, origin != null, store);
         storage.replay(journal);
         store.finish();
-        boolean hasVoted = begin.slot() > 0 || journal.hasVoted();
+        boolean hasVoted = (begin.slot() > 0 && !store.importsData()) || journal.hasVoted();
         if (other && hasVoted) {
             throw founded.refusal(settings.node());
         }
@@ -342,7 +342,14 @@ final class StorageStart {
                 ? "slots " + (durable.executed() + 1) + " to " + durable.base()
                         + " are chosen and have to be executed again"
                 : "what it voted for in " + durable.unknown() + " is not known";
-        if (isAlone()) {
+        if (isAlone() && execution.isDurable() && durable.executed() == 0) {
+            throw new StorageException(
+                    StorageException.Code.DAMAGED,
+                    "the state machine's own store of node " + settings.node()
+                            + " is empty, and no other member has its data: " + what
+                            + ". Check the path of the store, and put the store back. If it is lost, restore a backup",
+                    null);
+        } else if (isAlone()) {
             throw new StorageException(
                     StorageException.Code.DAMAGED,
                     "the disk of node " + settings.node()

@@ -76,7 +76,7 @@ final class StoreCheck {
                 : opened > 0 && binding == null ? Kind.UNBOUND : Kind.VERIFIED;
         // A store with a slot but without entries of the library was numbered by the application, not by another log.
         this.mayBootstrap =
-                isOnlyFounder(founding.record()) && execution.identity().instanceId() == InstanceId.PENDING;
+                isOnlyFounder(founding.told()) && execution.identity().instanceId() == InstanceId.PENDING;
         if (binding != null && (binding.storageId() != storageId || binding.cluster() != founding.cluster())) {
             throw foreign("was written beside another data directory or for another group: it belongs to storage "
                     + Long.toHexString(binding.storageId()) + " of cluster " + Long.toHexString(binding.cluster())

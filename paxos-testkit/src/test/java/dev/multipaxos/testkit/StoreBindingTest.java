@@ -171,7 +171,7 @@ class StoreBindingTest {
 
         assertThatThrownBy(() -> nodes.member("1", 1, new StoredSum()))
                 .isInstanceOf(PaxosException.StartFailed.class)
-                .hasMessageContaining("no other member has them");
+                .hasMessageContaining("put the store back");
     }
 
     @Test
@@ -183,6 +183,11 @@ class StoreBindingTest {
         StoredSum founder = existing.reopened();
         assertRefused(
                 founder, "does not bootstrap a new cluster alone", () -> nodes.member("three", 1, founder, 1, 2, 3));
+        try (PaxosNode<Long, Long> corrected = nodes.member("three", 1, existing.reopened())) {
+            assertThat(read(corrected))
+                    .as("the refused start has not spoiled the directory")
+                    .isEqualTo(1_000);
+        }
         nodes.member("own", 1, own);
         StoredSum joiner = existing.reopened();
         assertRefused(joiner, "does not bootstrap a new cluster alone", () -> nodes.join("new", 2, joiner, 1));

@@ -15,6 +15,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -182,12 +183,7 @@ class WrongClusterTest {
             Cluster.awaitFounded(first, second, third);
             third.propose(1L).join();
         }
-        Files.createDirectory(nodes.directory("copy"));
-        try (Stream<Path> files = Files.list(nodes.directory("3"))) {
-            for (Path file : files.toList()) {
-                Files.copy(file, nodes.directory("copy").resolve(file.getFileName()));
-            }
-        }
+        copy("3");
         try (PaxosNode<Long, Long> third = third("3")) {
             third.propose(1L).join();
         }
@@ -205,6 +201,35 @@ class WrongClusterTest {
                         PaxosException.StorageRefused.class,
                         refused ->
                                 assertThat(refused.reason()).isEqualTo(PaxosException.StorageRefused.Reason.OLD_COPY));
+    }
+
+    @Test
+    void a_copy_from_before_the_only_member_added_others_acknowledges_nothing() throws IOException {
+        try (PaxosNode<Long, Long> alone = nodes.member("1", 1, new Cluster.Counter())) {
+            alone.propose(1L).join();
+        }
+        copy("1");
+        try (PaxosNode<Long, Long> first = nodes.join("1", 1, new Cluster.Counter(), 1, 2, 3)) {
+            PaxosNode<Long, Long> second = nodes.join("2", 2, new Cluster.Counter(), 1);
+            PaxosNode<Long, Long> third = nodes.join("3", 3, new Cluster.Counter(), 1);
+            first.members().change(Set.of(), Set.of(2, 3)).future().join();
+            second.propose(1L).join();
+            third.propose(1L).join();
+        }
+
+        PaxosNode<Long, Long> copy = nodes.join("copy", 1, new Cluster.Counter(), 1, 2, 3);
+
+        assertThatThrownBy(() -> copy.propose(1L).join()).hasCauseInstanceOf(PaxosException.class);
+        assertThat(awaitFailure(copy)).hasMessageContaining("old copy");
+    }
+
+    private void copy(String directory) throws IOException {
+        Files.createDirectory(nodes.directory("copy"));
+        try (Stream<Path> files = Files.list(nodes.directory(directory))) {
+            for (Path file : files.toList()) {
+                Files.copy(file, nodes.directory("copy").resolve(file.getFileName()));
+            }
+        }
     }
 
     private PaxosNode<Long, Long> third(String directory) {

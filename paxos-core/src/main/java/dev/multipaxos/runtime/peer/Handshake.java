@@ -213,7 +213,16 @@ public final class Handshake {
         }
         long named = members.storage(member.from());
         KnownStorage known = known(member.from(), named == 0 ? member.storageId() : named);
-        if (known.storageId() != member.storageId()) {
+        if (known.storageId() != member.storageId() && named == 0 && !members.isMember(identity.node())) {
+            return refused( // a node that is not a member may be the one with the wrong directory, so it excludes no
+                    // member
+                    remote,
+                    "node " + member.from() + " comes with storage " + hex(member.storageId()) + ", but node "
+                            + identity.node()
+                            + ", which is not a member, knows it by " + hex(known.storageId())
+                            + ". If the cluster was bootstrapped again, start node " + identity.node()
+                            + " with an empty directory. Leave the directories of the members as they are");
+        } else if (known.storageId() != member.storageId()) {
             return excluded(
                     remote,
                     "node " + member.from() + " comes with storage " + hex(member.storageId())

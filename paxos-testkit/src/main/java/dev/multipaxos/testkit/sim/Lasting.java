@@ -49,7 +49,7 @@ final class Lasting {
             storage.Batch chunks
             storage.FileSnapshots all
             storage.JournalReader files
-            storage.Reserve size
+            storage.Reserve size smallFileBytes
             storage.SpaceGauge *
             storage.Spares *
             # the disk is read again and again
@@ -93,7 +93,7 @@ final class Lasting {
             runtime.MembersWatch *
             runtime.NodeRuntime changes
             runtime.Preference *
-            runtime.SeedCheck foreign seeds
+            runtime.SeedCheck foreign seeds soleMemberTop
             runtime.SeedSearch left seeds turn
             runtime.journal.Standing contacts
             runtime.peer.AddressBook *
