@@ -38,6 +38,7 @@ final class Certificates implements AutoCloseable {
     private final ExpiryWarnings warnings = new ExpiryWarnings(LOG);
     private volatile InUse inUse;
     private volatile CertificateStatus status;
+    private volatile @Nullable ReconnectProbe probe; // null for a client
 
     // Whoever looks at the files has these.
     private List<byte[]> contents;
@@ -93,7 +94,14 @@ final class Certificates implements AutoCloseable {
                     : "other members refuse the certificate in "
                             + settings.files().certificateFile() + ": " + flaw;
         }
-        status = new CertificateStatus(certificates, problem);
+        ReconnectProbe peers = probe;
+        status = new CertificateStatus(
+                certificates, problem.isEmpty() && datesAreValid && peers != null ? peers.problem() : problem);
+    }
+
+    /** Sets the probe that checks the peers after each reload. */
+    void checkPeersWith(ReconnectProbe peers) {
+        probe = peers;
     }
 
     private List<byte[]> contents() throws IOException {
@@ -151,6 +159,10 @@ final class Certificates implements AutoCloseable {
             }
             trouble = now;
         }
+        ReconnectProbe peers = probe;
+        if (peers != null) {
+            peers.run();
+        }
         publishStatus();
         warnings.look(inUse.credentials(), files());
     }
@@ -173,6 +185,10 @@ final class Certificates implements AutoCloseable {
         inUse = renewed;
         contents = now;
         warnings.begin();
+        ReconnectProbe peers = probe;
+        if (peers != null) {
+            peers.reloaded();
+        }
         LOG.info(
                 "new connections use the new certificate {} of {}, valid until {}",
                 own().getSerialNumber().toString(16),

@@ -4,12 +4,20 @@ import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.spi.Authorizer;
 import dev.multipaxos.spi.CertificateStatus;
 import dev.multipaxos.spi.Transport;
+import dev.multipaxos.wire.ClientCodec;
+import dev.multipaxos.wire.ClientMessage;
+import dev.multipaxos.wire.Hello;
+import dev.multipaxos.wire.HelloCodec;
+import dev.multipaxos.wire.WireException;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -145,7 +153,44 @@ public final class NettyTransport implements Transport {
                 options, receiver, frameBytesMax, complaints, certificates, authorizer, this::onPeerAdmitted);
         Running started = Running.start(address, options, receiver, accepted, certificates);
         running = started;
+        if (certificates != null) {
+            certificates.checkPeersWith(
+                    new ReconnectProbe(this::connectedPeers, (peer, done) -> probe(receiver, peer, done)));
+        }
         return started.port();
+    }
+
+    private Map<Integer, String> connectedPeers() {
+        Map<Integer, String> addresses = new HashMap<>();
+        peers.forEach((node, peer) -> {
+            HostPort address = peer.connectedAddress();
+            if (address != null) {
+                addresses.put(node, address.toString());
+            }
+        });
+        return addresses;
+    }
+
+    /** Requests the member list as a client does, which needs no permission and disturbs no connection of the node. */
+    private void probe(Receiver receiver, String address, Consumer<String> done) {
+        try {
+            if (HelloCodec.decode(receiver.hello(0)) instanceof Hello.Member own) {
+                Bytes hello = HelloCodec.encode(new Hello.Client(Hello.PROTOCOL_VERSION, own.cluster(), own.group()));
+                ask(address, hello, ClientCodec.head(new ClientMessage.Describe(1)), new Answer() {
+                    @Override
+                    public void answered(Bytes frame) {
+                        done.accept("");
+                    }
+
+                    @Override
+                    public void failed(String why) {
+                        done.accept(why);
+                    }
+                });
+            }
+        } catch (WireException | IllegalStateException e) {
+            done.accept(""); // the receiver is not a node of this library, or the transport is closing
+        }
     }
 
     private void checkLimits(int frameBytesMax) {

@@ -2,6 +2,7 @@ package dev.multipaxos.transport.netty;
 
 import dev.multipaxos.bytes.Bytes;
 import io.netty.channel.Channel;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The connections on which this node sends to another one: the ordinary one, which is always there, and those beside it
@@ -19,6 +20,8 @@ final class Peer implements PeerLink.Use {
     private final SideLink bulk;
     private volatile boolean takesLongFrames; // apart, that is; a node of an earlier version does not
     private volatile boolean wanted = true; // whether it is to be connected
+    private volatile HostPort address;
+    private volatile boolean connected;
     private boolean apart; // whether long frames go on their own connection now; the sending thread's
 
     /**
@@ -32,6 +35,7 @@ final class Peer implements PeerLink.Use {
     Peer(PeerLink.Shared shared, int node, HostPort address, int frameBytesMax) {
         this.node = node;
         this.shared = shared;
+        this.address = address;
         long queuedBytesMax = shared.options().peerOutboundBytesMax();
         long bulkBytesMax = Math.max(BULK_BYTES_MAX, Frame.wireBytes(frameBytesMax));
         ordinary = new PeerLink(shared, node, address, queuedBytesMax, this);
@@ -59,8 +63,15 @@ final class Peer implements PeerLink.Use {
         longFrames.writeQueue().discard();
     }
 
+    /** {@return the peer's address while it is connected, otherwise null; any thread} */
+    @Nullable
+    HostPort connectedAddress() {
+        return connected ? address : null;
+    }
+
     /** As {@link PeerLink#moveTo}. */
     void moveTo(HostPort address) {
+        this.address = address;
         ordinary.moveTo(address);
         longFrames.moveTo(address);
         bulk.moveTo(address);
@@ -111,6 +122,7 @@ final class Peer implements PeerLink.Use {
 
     @Override
     public void connected(Channel channel) {
+        connected = true;
         shared.receiver().onPeerConnected(node);
     }
 
@@ -122,6 +134,7 @@ final class Peer implements PeerLink.Use {
     @Override
     public void disconnected() {
         takesLongFrames = false;
+        connected = false;
         shared.receiver().onPeerDisconnected(node);
     }
 }
