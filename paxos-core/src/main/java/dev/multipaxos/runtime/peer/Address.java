@@ -1,6 +1,5 @@
 package dev.multipaxos.runtime.peer;
 
-import dev.multipaxos.wire.PeerText;
 import java.util.Locale;
 import java.util.Set;
 
@@ -47,7 +46,7 @@ public final class Address {
      * @return a sentence that says what to write instead; empty if all is well. Port 0 is well here
      */
     public static String problem(String text) {
-        String named = "address '" + PeerText.oneLine(text) + "' ";
+        String named = "address '" + text + "' ";
         int scheme = text.indexOf("://");
         if (scheme >= 0) {
             return named + "must look like host:port: leave out " + text.substring(0, scheme + 3);
