@@ -66,6 +66,10 @@ final class BackupTask {
         while (true) {
             long begunMillis = System.currentTimeMillis();
             Barrier barrier = select();
+            if (barrier.slot() == 0) {
+                throw new PaxosException.Unavailable(
+                        "no backup was taken: " + barrier.member().reachedAt() + " has not applied any command yet");
+            }
             Source source = new Source(
                     barrier.member().reachedAt(),
                     barrier.slot(),

@@ -75,6 +75,10 @@ final class LagMonitor {
         return targetSlot != NO_TARGET;
     }
 
+    long copiedSlot() {
+        return copiedSlot;
+    }
+
     /** A quorum has confirmed that the slot includes every command acknowledged before the time. */
     void confirmed(long slot, long beforeMillis) {
         targetSlot = slot;

@@ -15,7 +15,9 @@ import java.nio.channels.OverlappingFileLockException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -39,6 +41,7 @@ final class LogCopy {
     private @Nullable BackupProgress stored;
     private @Nullable FileChannel file; // null until the next part arrives
     private @Nullable BackupOutput log;
+    private final List<Path> written = new ArrayList<>(); // the log files of this run after the newest backup
     private long next; // the slot that the log continues with
     private int failures; // in a row
 
@@ -141,7 +144,20 @@ final class LogCopy {
             listener.event("WARNING: " + check.problem() + ". A new backup is taken");
             backups.request();
         }
+        awaitFirstCommand(probe, listener);
         return backups.take();
+    }
+
+    /** A cluster has no snapshot before its first slot. */
+    private static void awaitFirstCommand(ClusterProbe probe, FollowListener listener) throws IOException {
+        for (int round = 0;
+                probe.sources(id -> true).stream().allMatch(member -> member.executedSlot() == 0);
+                round++) {
+            if (round == 0) {
+                listener.event("waiting for the first command of the cluster");
+            }
+            Waits.pause(IDLE_MILLIS);
+        }
     }
 
     /** {@return what the directory holds at the start, given the last slot of its log} */
@@ -195,6 +211,7 @@ final class LogCopy {
                 continueAt(later.slot() + 1);
             }
         }
+        replaceDeletedFiles();
         source.check();
         Operated response = source.read(next);
         switch (response.status()) {
@@ -205,6 +222,22 @@ final class LogCopy {
             case OVERLOADED -> Waits.pause(IDLE_MILLIS);
             case OUTSIDE_WINDOW -> bridgeGap(MemberRequests.reason(response));
             default -> throw MemberRequests.refusal(source.address(), response);
+        }
+    }
+
+    /** Without the newest backup and the log after it, the current state cannot be restored. */
+    private void replaceDeletedFiles() throws IOException {
+        written.removeIf(path -> BackupDirectory.slotOf(path) <= newest.slot());
+        Path missing = Stream.concat(Stream.of(directory.backup(newest.slot())), written.stream())
+                .filter(Files::notExists)
+                .findFirst()
+                .orElse(null);
+        if (missing != null) {
+            listener.event("WARNING: " + missing + " has disappeared, so a new backup is taken");
+            newest = backups.take();
+            written.clear();
+            continueAt(newest.slot() + 1);
+            lag.copied(newest.slot());
         }
     }
 
@@ -246,6 +279,7 @@ final class LogCopy {
             key = BackupCipher.Key.current(options.keys());
             channel = PrivateFiles.create(directory.log(next));
             file = channel;
+            written.add(directory.log(next));
             PrivateFiles.syncParent(directory.log(next));
             to = new BackupOutput(
                     Channels.newOutputStream(channel),

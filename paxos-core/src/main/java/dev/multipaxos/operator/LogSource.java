@@ -34,6 +34,7 @@ final class LogSource {
     private long selectedNanos;
     private @Nullable CompletableFuture<Long> barrier;
     private long barrierMillis;
+    private long copiedAtBarrier;
     private long barrierNanos = System.nanoTime() - BARRIER_NANOS;
 
     LogSource(ClusterProbe probe, LagMonitor lag, FollowListener listener) {
@@ -99,12 +100,18 @@ final class LogSource {
         if (pending != null && pending.isDone()) {
             barrier = null;
             try {
-                lag.confirmed(Waits.await(pending), barrierMillis);
+                long slot = Waits.await(pending);
+                if (slot < copiedAtBarrier) { // Clusters without an instance id can be told apart only by this.
+                    throw new IOException(from + " is of another cluster: a quorum confirms that its log ends at slot "
+                            + slot + ", but slot " + copiedAtBarrier + " was copied already. Use another directory");
+                }
+                lag.confirmed(slot, barrierMillis);
             } catch (PaxosException.Unavailable e) {
                 lag.failed(String.valueOf(e.getMessage()));
             }
         } else if (pending == null && !lag.hasTarget() && now - barrierNanos >= BARRIER_NANOS) {
             barrierNanos = now;
+            copiedAtBarrier = lag.copiedSlot();
             barrierMillis = System.currentTimeMillis();
             barrier = probe.requests()
                     .readIndex(from)

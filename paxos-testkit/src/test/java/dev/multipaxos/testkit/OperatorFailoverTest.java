@@ -26,6 +26,7 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.lang.reflect.Proxy;
 import java.nio.ByteBuffer;
+import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -170,26 +171,42 @@ class OperatorFailoverTest {
     }
 
     @Test
+    void a_continuous_backup_replaces_files_that_are_deleted_while_it_runs() throws Exception {
+        Set<String> events = ConcurrentHashMap.newKeySet();
+        FutureTask<Boolean> task = follow(seed, events);
+        Thread thread = new Thread(task);
+        thread.start();
+        try {
+            for (String deleted : List.of("log-*", "backup-*")) {
+                Cluster.await(() -> task.isDone() || last.copiedSlot() >= acknowledged.slot());
+                write();
+                Cluster.await(() -> task.isDone() || last.copiedSlot() >= acknowledged.slot());
+                events.clear();
+                try (DirectoryStream<Path> files = Files.newDirectoryStream(place, deleted)) {
+                    for (Path file : files) {
+                        Files.delete(file);
+                    }
+                }
+                Cluster.await(
+                        () -> task.isDone() || events.stream().anyMatch(event -> event.startsWith("backup of slot")));
+            }
+            write();
+            Cluster.await(() -> task.isDone() || last.copiedSlot() >= acknowledged.slot());
+        } finally {
+            thread.interrupt();
+            task.get();
+        }
+        try (Restoration restoration = Restoration.ofBackup(place)) {
+            assertThat(restoration.slot()).isGreaterThanOrEqualTo(acknowledged.slot());
+        }
+    }
+
+    @Test
     void a_continuous_backup_leaves_a_stuck_member_and_a_dead_seed_and_reports_a_stall() throws Exception {
         AtomicReference<String> stuck = breakFirst(Task.LOG, new Operated(1, Status.OK, 1, 0, 0, Bytes.EMPTY));
         int follower = SteadyLeader.LEADER % 3 + 1;
         Set<String> events = ConcurrentHashMap.newKeySet();
-        FollowListener listener = new FollowListener() {
-            @Override
-            public void event(String message) {
-                events.add(message);
-            }
-
-            @Override
-            public void status(FollowStatus status) {
-                last = status;
-            }
-        };
-        FutureTask<Boolean> task = new FutureTask<>(() -> {
-            operator.withTimeouts(Duration.ofSeconds(5), LONG)
-                    .follow(place, List.of(service.address(follower)), Duration.ofDays(1), FRESH, listener);
-            return true;
-        });
+        FutureTask<Boolean> task = follow(List.of(service.address(follower)), events);
         Thread thread = new Thread(task);
         thread.start();
         try {
@@ -211,5 +228,24 @@ class OperatorFailoverTest {
         assertThat(events).anyMatch(event -> event.contains("has stalled at slot"));
         assertThat(Files.exists(place.resolve("PROGRESS"))).isTrue();
         assertThat(BackupReport.verify(place, null).problems()).isEmpty();
+    }
+
+    private FutureTask<Boolean> follow(List<String> seeds, Set<String> events) {
+        FollowListener listener = new FollowListener() {
+            @Override
+            public void event(String message) {
+                events.add(message);
+            }
+
+            @Override
+            public void status(FollowStatus status) {
+                last = status;
+            }
+        };
+        return new FutureTask<>(() -> {
+            operator.withTimeouts(Duration.ofSeconds(5), LONG)
+                    .follow(place, seeds, Duration.ofDays(1), FRESH, listener);
+            return true;
+        });
     }
 }

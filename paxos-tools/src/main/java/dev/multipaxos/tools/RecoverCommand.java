@@ -49,7 +49,7 @@ final class RecoverCommand implements Callable<Integer> {
         }
         Survivor best = survivors.get(0);
         for (Survivor survivor : survivors) {
-            if (survivor.cluster() != best.cluster()) {
+            if (survivor.isOfOtherClusterThan(best)) {
                 throw new CommandFailed(
                         CommandFailed.USAGE,
                         survivor.directory() + " and " + best.directory() + " are of different clusters");
@@ -61,7 +61,7 @@ final class RecoverCommand implements Callable<Integer> {
                 output.progress("going on with what node " + best.node() + " has, in " + best.directory());
                 member.make(
                         restoration,
-                        "The old directories are needed no more, and nodes that are started on them stay outside",
+                        "Keep the old directories until you have checked the new cluster. Nodes that are started on them stay outside",
                         output);
             }
         } else {

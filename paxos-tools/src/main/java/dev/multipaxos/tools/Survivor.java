@@ -3,6 +3,7 @@ package dev.multipaxos.tools;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.core.Ballot;
 import dev.multipaxos.core.Record;
+import dev.multipaxos.core.SlotRanges;
 import dev.multipaxos.core.Value;
 import dev.multipaxos.storage.FileStorage;
 import dev.multipaxos.storage.StorageKeys;
@@ -10,11 +11,14 @@ import dev.multipaxos.storage.disk.FileSystemDisk;
 import dev.multipaxos.storage.inspect.DirectoryVisitor;
 import dev.multipaxos.wire.FoundingRecord;
 import dev.multipaxos.wire.FoundingRecordCodec;
+import dev.multipaxos.wire.Pinned;
 import dev.multipaxos.wire.RecordCodec;
 import dev.multipaxos.wire.WireException;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;
+import java.util.HashMap;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /** What the directory of a member still holds. Reads, and changes nothing. */
@@ -28,6 +32,10 @@ final class Survivor implements DirectoryVisitor {
     private Ballot lastVote = Ballot.ZERO;
     private long lastMillis;
     private int damaged;
+    private long storageId;
+    private long snapshotSlot;
+    private SlotRanges readable = SlotRanges.EMPTY;
+    private final Map<Integer, Long> peers = new HashMap<>(); // the storage by which it knows each other node
 
     private Survivor(Path directory) {
         this.directory = directory;
@@ -48,7 +56,8 @@ final class Survivor implements DirectoryVisitor {
     }
 
     @Override
-    public void identity(int id, long storageId, Bytes foundingRecord) {
+    public void identity(int id, long storage, Bytes foundingRecord) {
+        storageId = storage;
         node = id;
         cluster = FoundingRecordCodec.clusterId(foundingRecord);
         try {
@@ -65,10 +74,14 @@ final class Survivor implements DirectoryVisitor {
 
     @Override
     public void record(String file, long offset, int group, int kind, long slotFrom, long slotTo, Bytes body) {
-        if (RecordCodec.isRuntimes(kind)) {
-            return;
-        }
         try {
+            if (RecordCodec.isRuntimes(kind)) {
+                if (RecordCodec.decodeRuntimes(kind, body) instanceof Pinned peer
+                        && (peer.cluster() == 0 || peer.cluster() == cluster)) {
+                    peers.put(peer.node(), peer.storageId());
+                }
+                return;
+            }
             Record record = RecordCodec.decode(kind, body);
             if (record instanceof Record.Accepted vote) {
                 lastVote = lastVote.max(vote.ballot());
@@ -93,11 +106,13 @@ final class Survivor implements DirectoryVisitor {
 
     private void saw(long slot, Value value) {
         votedUpTo = Math.max(votedUpTo, slot);
+        readable = readable.with(slot, slot);
         lastMillis = value instanceof Value.Batch batch ? Math.max(lastMillis, batch.stampMillis()) : lastMillis;
     }
 
     @Override
     public void snapshot(String file, int group, long slot, long bytes) {
+        snapshotSlot = Math.max(snapshotSlot, slot);
         chosenUpTo = Math.max(chosenUpTo, slot);
     }
 
@@ -114,8 +129,20 @@ final class Survivor implements DirectoryVisitor {
         return node;
     }
 
-    long cluster() {
-        return cluster;
+    /** {@return whether the two cannot be members of one cluster} Clusters that were bootstrapped alike have other storages. */
+    boolean isOfOtherClusterThan(Survivor other) {
+        return cluster != other.cluster
+                || peers.getOrDefault(other.node, other.storageId) != other.storageId
+                || other.peers.getOrDefault(node, storageId) != storageId;
+    }
+
+    /** {@return the last slot before the first gap that damage has left} */
+    private long restorableUpTo() {
+        long slot = damaged == 0 ? end() : snapshotSlot;
+        while (readable.containsAll(slot + 1, slot + 1)) {
+            slot++;
+        }
+        return slot;
     }
 
     /** {@return the last slot of which it knows anything} */
@@ -141,7 +168,13 @@ final class Survivor implements DirectoryVisitor {
      * chosen before.
      */
     boolean isBetterThan(Survivor other) {
-        if (chosenUpTo >= other.end()) {
+        long restorable = restorableUpTo();
+        long othersRestorable = other.restorableUpTo();
+        if (restorable != othersRestorable && (restorable < end() || othersRestorable < other.end())) {
+            return restorable > othersRestorable;
+        } else if (damaged != other.damaged && end() == other.end() && lastVote.equals(other.lastVote)) {
+            return damaged < other.damaged;
+        } else if (chosenUpTo >= other.end()) {
             return end() > other.end() || chosenUpTo > other.chosenUpTo;
         } else if (other.chosenUpTo >= end()) {
             return false;

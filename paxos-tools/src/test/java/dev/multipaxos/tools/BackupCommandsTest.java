@@ -7,6 +7,7 @@ import dev.multipaxos.Bookmark;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
+import java.nio.ByteBuffer;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -70,6 +71,34 @@ class BackupCommandsTest {
                 " 1=" + address + " ,");
         assertThat(recovered.code()).as(recovered.err()).isZero();
         assertThat(sum(directory.resolve("new 2"), address)).isGreaterThanOrEqualTo(40);
+    }
+
+    @Test
+    void recover_prefers_an_intact_directory_to_a_damaged_one_in_any_order() throws IOException {
+        long marker = 0x1122334455667788L;
+        try (LiveMembers live = new LiveMembers(directory, 3)) {
+            live.node(1).propose(marker, Duration.ofSeconds(60)).join();
+            for (int node : List.of(1, 2, 1, 2, 1)) {
+                live.node(node).propose(1L, Duration.ofSeconds(60)).join();
+            }
+        }
+        byte[] sought = ByteBuffer.allocate(Long.BYTES).putLong(marker).array();
+        try (DirectoryStream<Path> segments = Files.newDirectoryStream(directory.resolve("node-1"), "journal-*")) {
+            for (Path segment : segments) {
+                byte[] bytes = Files.readAllBytes(segment);
+                for (int at = 0; at + sought.length <= bytes.length; at++) {
+                    if (Arrays.equals(bytes, at, at + sought.length, sought, 0, sought.length)) {
+                        bytes[at] ^= 1;
+                    }
+                }
+                Files.write(segment, bytes);
+            }
+        }
+        String damaged = path(directory.resolve("node-1"));
+        String intact = path(directory.resolve("node-2"));
+
+        assertThat(paxos("recover", damaged, intact).out()).contains("DAMAGED", "The best is that of node 2");
+        assertThat(paxos("recover", intact, damaged).out()).contains("The best is that of node 2");
     }
 
     @Test
