@@ -8,7 +8,6 @@ import dev.multipaxos.core.Ballot;
 import dev.multipaxos.core.Message;
 import dev.multipaxos.core.Record;
 import dev.multipaxos.core.Value;
-import dev.multipaxos.runtime.journal.RecordAppender;
 import dev.multipaxos.spi.StorageException;
 import dev.multipaxos.storage.FileStorage;
 import dev.multipaxos.wire.Command;
@@ -21,6 +20,7 @@ import dev.multipaxos.wire.Hello;
 import dev.multipaxos.wire.HelloCodec;
 import dev.multipaxos.wire.Levels;
 import dev.multipaxos.wire.PeerCodec;
+import dev.multipaxos.wire.RecordCodec;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -115,11 +115,10 @@ final class ForeignStateFaults {
             try (FileStorage files = other.storage(disk)) {
                 files.open(id, node.foundingRecord());
                 files.replay((group, kind, slotFrom, slotTo, body) -> {});
-                RecordAppender records = new RecordAppender(files, 1);
                 for (int i = 0; i < log.size(); i++) {
-                    records.append(new Record.Chosen(i + 1, log.get(i)), Ballot.ZERO);
+                    append(files, i + 1, new Record.Chosen(i + 1, log.get(i)));
                 }
-                records.append(new Record.ChosenUpTo(log.size()), Ballot.ZERO);
+                append(files, 0, new Record.ChosenUpTo(log.size()));
                 files.sync();
             }
             hello = other.start(id, node.foundingRecord(), node.upgrades(), disk, new IsolatedNode.AnyState());
@@ -132,6 +131,10 @@ final class ForeignStateFaults {
                 refusal != null && refusal.contains("another cluster that was bootstrapped"),
                 () -> "foreign state: " + node + " responds to node " + id + " of another cluster with: " + refusal);
         simulation.observer().hit(Situation.FOREIGN_DIRECTORY_REFUSED);
+    }
+
+    private static void append(FileStorage files, long slot, Record record) throws StorageException {
+        files.append(1, RecordCodec.kind(record), slot, slot, 0, 0, RecordCodec.head(record), RecordCodec.body(record));
     }
 
     /** Connects a joining node of a version that does not verify its store, and so is admitted. */
