@@ -97,8 +97,7 @@ final class StorageStart {
         }
         executed.set(true); // opening the store or restoring a snapshot may fail half-way
         long stored = openStore();
-        StoreCheck store =
-                new StoreCheck(settings, founded, opened.storageId(), execution, stored, stored != 0 && hasSnapshot());
+        StoreCheck store = new StoreCheck(settings, founded, opened.storageId(), execution, stored);
         execution.identity().bindTo(opened.storageId(), founded.cluster());
         importPending = store.importsData();
         StateAtStart begin = restore(importPending ? store.slot() : stored, trimmedUpTo);

@@ -6,6 +6,7 @@ import dev.multipaxos.core.Value;
 import dev.multipaxos.runtime.execution.Execution;
 import dev.multipaxos.runtime.loop.NodeSettings;
 import dev.multipaxos.runtime.peer.Founding;
+import dev.multipaxos.spi.SnapshotStore;
 import dev.multipaxos.spi.StorageException;
 import dev.multipaxos.wire.FoundingRecord;
 import dev.multipaxos.wire.InstanceId;
@@ -54,26 +55,19 @@ final class StoreCheck {
      * Runs the checks that need no journal.
      *
      * @param opened the result of {@link DurableStateMachine#open}
-     * @param hasSnapshot whether the storage has a snapshot
      * @throws StorageException {@code FOREIGN} if the node must not use the store
      */
-    StoreCheck(
-            NodeSettings<?, ?> settings,
-            Founding founding,
-            long storageId,
-            Execution<?, ?> execution,
-            long opened,
-            boolean hasSnapshot)
+    StoreCheck(NodeSettings<?, ?> settings, Founding founding, long storageId, Execution<?, ?> execution, long opened)
             throws StorageException {
         this.settings = settings;
         this.storeSlot = opened == DurableStateMachine.EXISTING_DATA ? 1 : Math.max(0, opened);
         this.storeMillis = execution.logTimeMillis();
         this.trimmedUpTo = settings.storage().trimmedUpTo(settings.group());
-        this.hasLog = trimmedUpTo > 0 || hasSnapshot;
         StoreBinding binding = execution.identity().stored();
         this.kind = opened == DurableStateMachine.EXISTING_DATA
                 ? Kind.EXISTING_DATA
                 : opened > 0 && binding == null ? Kind.UNBOUND : Kind.VERIFIED;
+        this.hasLog = trimmedUpTo > 0 || (kind != Kind.VERIFIED && hasSnapshot());
         // A store with a slot but without entries of the library was numbered by the application, not by another log.
         this.mayBootstrap =
                 isOnlyFounder(founding.told()) && execution.identity().instanceId() == InstanceId.PENDING;
@@ -86,6 +80,15 @@ final class StoreCheck {
             throw existingData("this node does not bootstrap a new cluster alone");
         } else if (kind == Kind.EXISTING_DATA && hasLog) {
             throw logHasBegun();
+        }
+    }
+
+    private boolean hasSnapshot() {
+        SnapshotStore snapshots = settings.storage().snapshots();
+        try {
+            return snapshots.latest(settings.group()) != null || snapshots.onTrial(settings.group()) != null;
+        } catch (StorageException e) {
+            return true; // it is damaged, which is reported when it is needed
         }
     }
 
