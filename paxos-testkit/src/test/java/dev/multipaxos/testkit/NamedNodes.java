@@ -10,10 +10,13 @@ import dev.multipaxos.Timing;
 import dev.multipaxos.storage.FileStorage;
 import dev.multipaxos.transport.netty.NettyTransport;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /** Starts nodes over TCP on named data directories, so that a test can mix up directories, stores and clusters. */
 final class NamedNodes implements AutoCloseable {
@@ -25,8 +28,8 @@ final class NamedNodes implements AutoCloseable {
     private final int[] ports = Ports.free(5);
     private final List<PaxosNode<Long, Long>> started = new ArrayList<>();
 
-    NamedNodes(Path root) throws IOException {
-        this.root = root;
+    NamedNodes() throws IOException {
+        this.root = Files.createTempDirectory("paxos-nodes-");
     }
 
     String address(int id) {
@@ -66,7 +69,12 @@ final class NamedNodes implements AutoCloseable {
     }
 
     @Override
-    public void close() {
+    public void close() throws IOException {
         started.forEach(PaxosNode::close);
+        try (Stream<Path> files = Files.walk(root)) {
+            for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
+                Files.delete(file);
+            }
+        }
     }
 }

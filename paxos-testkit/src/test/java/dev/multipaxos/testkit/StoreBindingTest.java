@@ -14,7 +14,6 @@ import dev.multipaxos.PaxosNode;
 import dev.multipaxos.storage.FileStorage;
 import dev.multipaxos.transport.netty.NettyTransport;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -24,7 +23,6 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -35,12 +33,12 @@ class StoreBindingTest {
     private NamedNodes nodes;
 
     @BeforeEach
-    void create(@TempDir Path root) throws IOException {
-        nodes = new NamedNodes(root);
+    void create() throws IOException {
+        nodes = new NamedNodes();
     }
 
     @AfterEach
-    void close() {
+    void close() throws IOException {
         nodes.close();
     }
 

@@ -23,7 +23,6 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -34,12 +33,12 @@ class WrongClusterTest {
     private NamedNodes nodes;
 
     @BeforeEach
-    void create(@TempDir Path root) throws IOException {
-        nodes = new NamedNodes(root);
+    void create() throws IOException {
+        nodes = new NamedNodes();
     }
 
     @AfterEach
-    void close() {
+    void close() throws IOException {
         nodes.close();
     }
 
