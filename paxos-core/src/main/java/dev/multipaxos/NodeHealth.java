@@ -4,35 +4,35 @@ import java.util.List;
 import java.util.stream.Collectors;
 
 /**
- * Whether a node does its work, and if not, why, and what to do: {@link NodeStatus#health}. For probes, pages and
- * alerts; its text is one line for people, whose words may change.
+ * The health of a node, with the cause of each problem and advice, as returned by {@link NodeStatus#health}. Its string
+ * form is one human-readable line whose wording may change.
  *
- * <p>A readiness probe asks {@link #isReady}. A liveness probe asks {@link #isLive}, which never depends on other
- * members: restarting one because others are away would only make it worse.
+ * <p>Use {@link #isReady} for a readiness probe and {@link #isLive} for a liveness probe. Liveness never depends on
+ * other members, because restarting a node whose peers are down would make the outage worse.
  */
 public final class NodeHealth {
 
-    /** What is wrong. Later versions may know more. */
+    /** The kind of a problem. Later versions may add constants. */
     public enum Reason {
-        /** The node was closed, or has stopped by itself: {@link NodeStatus#failure}. */
+        /** The node was closed, or has stopped with a {@link NodeStatus#failure}. */
         STOPPED(true),
-        /** The first start of a cluster waits for other members: {@link NodeStatus.Members#awaitedFounders}. */
+        /** The bootstrap of the cluster waits for other members: {@link NodeStatus.Members#awaitedFounders}. */
         AWAITS_FOUNDERS(true),
-        /** No member is known to lead. */
+        /** The node knows no leader. */
         NO_LEADER(true),
-        /** The disk takes no commands until there is room again. */
+        /** The disk is full, so the node accepts no commands. */
         DISK_FULL(true),
-        /** A write to the disk does not come back. */
+        /** A write to the disk has stalled. */
         DISK_HANGS(true),
-        /** The state machine, or a callback that holds up its thread, does not come back. */
+        /** The state machine, or a callback on its thread, has stalled. */
         STATE_MACHINE_HANGS(true),
-        /** The node has lost a part of its log or its snapshot, and gets that from others. */
+        /** The node has lost a part of its log or its snapshot, and is fetching it from its peers. */
         REBUILDING(true),
-        /** The node lacks much of what others have. */
+        /** The node is far behind its peers. */
         LAGS(true),
-        /** The disk has little room left. */
+        /** The disk has little free space. */
         DISK_LOW(false),
-        /** Nearly as many calls wait as may, or they take nearly as much memory. */
+        /** The pending calls are close to their limit in number or memory. */
         BUSY(false),
         /** A certificate expires within 30 days, and is in the last fifth of its validity period. */
         CERTIFICATE_EXPIRING(false),
@@ -53,7 +53,9 @@ public final class NodeHealth {
             this.keepsFromWork = keepsFromWork;
         }
 
-        /** {@return whether a node does not serve its callers meanwhile; else it is a warning} */
+        /**
+         * {@return whether the node cannot serve requests while this problem lasts} Otherwise the problem is a warning.
+         */
         public boolean keepsFromWork() {
             return keepsFromWork;
         }
@@ -72,7 +74,7 @@ public final class NodeHealth {
         }
     }
 
-    /** One thing that is wrong. */
+    /** One problem of a node. */
     public static final class Problem {
         private final Reason reason;
         private final String what;
@@ -84,17 +86,17 @@ public final class NodeHealth {
             this.advice = advice;
         }
 
-        /** {@return of which kind it is, for programs} */
+        /** {@return the kind of the problem} */
         public Reason reason() {
             return reason;
         }
 
-        /** {@return what is wrong, for people, such as {@code it knows no leader, and cannot reach nodes [2, 3]}} */
+        /** {@return a human-readable description, such as {@code it knows no leader, and cannot reach nodes [2, 3]}} */
         public String what() {
             return what;
         }
 
-        /** {@return what to do about it, for people} */
+        /** {@return human-readable advice for the operator} */
         public String advice() {
             return advice;
         }
@@ -126,27 +128,27 @@ public final class NodeHealth {
         this.problems = List.copyOf(problems);
     }
 
-    /** {@return whether the node runs; one that does not never starts again by itself} */
+    /** {@return whether the node is running} A stopped node never restarts by itself. */
     public boolean isLive() {
         return !has(Reason.STOPPED);
     }
 
-    /** {@return whether commands and linearizable reads are served here, as far as the node knows} */
+    /** {@return whether the node expects to serve commands and linearizable reads} */
     public boolean isReady() {
         return problems.stream().noneMatch(problem -> problem.reason().keepsFromWork());
     }
 
     /**
-     * Tells whether something certain is wrong.
+     * Checks for a problem of one kind.
      *
-     * @param reason what
-     * @return whether it is
+     * @param reason the kind of problem
+     * @return whether the node has such a problem
      */
     public boolean has(Reason reason) {
         return problems.stream().anyMatch(problem -> problem.reason() == reason);
     }
 
-    /** {@return all that is wrong, what keeps the node from its work first; empty if nothing is} */
+    /** {@return all problems, with those that prevent service first; empty if the node is healthy} */
     public List<Problem> problems() {
         return problems;
     }

@@ -9,149 +9,163 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a node looks like at one moment; a few ticks old at most while it runs. Its text is one line for people.
+ * The status of a node at one moment, at most a few ticks old while the node runs. Its string form is one
+ * human-readable line.
  *
- * <p>It comes from {@link PaxosNode#status}. A test of an application's own makes one with {@link #builder}. There is no other way to
- * make one or a part of one, so that each may tell more in a later version without a change to any caller.
+ * <p>{@link PaxosNode#status} returns it, and tests can create one with {@link #builder}. There is no other way to
+ * create a status or one of its parts, so later versions can add values without breaking callers.
  *
  * <p>Jackson and other libraries that read JavaBeans serialise the flat properties of {@link NodeStatusProperties}.
  */
 public final class NodeStatus extends NodeStatusProperties {
 
-    /** What a node is doing. */
+    /** The role of a node. */
     public enum Role {
-        /** It follows a leader, or waits for one. */
+        /** The node follows a leader, or waits for one. */
         FOLLOWER,
-        /** It tries to become the leader. */
+        /** The node is running an election. */
         CANDIDATE,
-        /** It leads. */
+        /** The node is the leader. */
         LEADER,
-        /** It was closed, or {@link NodeStatus#failure} says why it stopped. */
+        /** The node was closed, or has stopped with a {@link NodeStatus#failure}. */
         STOPPED
     }
 
-    /** How far the node is in the log, in slots. */
+    /** The node's progress in the log. */
     public sealed interface Log {
-        /** {@return the end of the prefix of the log that it knows to be chosen, a slot} */
+        /** {@return the last slot of the prefix that the node knows to be chosen (committed)} */
         long chosenUpTo();
 
         /**
-         * {@return the end of the longest such prefix that any member has told it of, a slot} The node lags by what
-         * lies between that and {@link #executedSlot}.
+         * {@return the last chosen slot that any member has reported to this node} The node's lag is the difference
+         * from {@link #executedSlot}.
          */
         long knownUpTo();
 
         /**
-         * {@return the last slot that its state machine has executed} A slot counts as soon as this node has answered a
-         * command in it.
+         * {@return the last slot that the state machine has applied} A slot counts as soon as this node has returned
+         * the result of one of its commands.
          */
         long executedSlot();
 
-        /** {@return the end of the prefix that it keeps in memory no more, a slot} */
+        /** {@return the last slot that has been dropped from memory} */
         long clearedUpTo();
 
-        /** {@return how many bytes of chosen commands wait for its state machine} */
+        /** {@return the bytes of chosen commands that wait to be applied} */
         long waitingBytes();
 
-        /** {@return for how long the state machine has finished no command though some wait for it; zero if none do} */
+        /**
+         * {@return how long commands have been waiting without the state machine finishing one; zero if none is
+         * waiting}
+         */
         Duration executing();
 
         /**
-         * {@return the time of the log behind the last slot that its state machine has executed, as {@link
-         * StateMachine.Context#logTime} has it; 1970 if there is none} How far a member is behind another is the
-         * difference of the two.
+         * {@return the {@linkplain StateMachine.Context#logTime log time} after the last applied slot; the epoch if
+         * there is none} The difference between two members is the lag of one behind the other.
          */
         Instant time();
 
         /**
-         * {@return whether it has lost a part of its log or its snapshot, and gets that back from other members} Until it has, its state
-         * machine lies behind and it takes no snapshots.
+         * {@return whether the node is fetching a lost part of its log or snapshot from its peers} Until it has
+         * finished, its state machine lags and it takes no snapshots.
          */
         boolean rebuilding();
     }
 
-    /** The node's newest snapshot, and those that are on their way. */
+    /** The node's latest snapshot, and the snapshot transfers in progress. */
     public sealed interface Snapshots {
-        /** {@return the last slot whose effects are in its newest snapshot; 0 if it has none} */
+        /** {@return the last slot in the latest snapshot; 0 if there is none} */
         long slot();
 
-        /** {@return when that was written, on the clock of the member that did; null if it has none} */
+        /**
+         * {@return when the latest snapshot was written, by the clock of the member that wrote it; null if there is
+         * none}
+         */
         @Nullable
         Instant time();
 
-        /** {@return the snapshots that are on their way from this node or to it} */
+        /** {@return the snapshots that this node is sending or receiving} */
         List<SnapshotTransfer> transfers();
     }
 
     /** The node's storage. */
     public sealed interface Storage {
-        /** {@return its id, drawn at random when it was formatted} */
+        /** {@return the random id that the storage received when it was formatted} */
         long id();
 
-        /** {@return how often it was opened} */
+        /** {@return how often the storage has been opened} */
         long bootCount();
 
-        /** {@return the logical end of its durable journal, in bytes since it was formatted} */
+        /** {@return the logical end of the durable journal, in bytes since the storage was formatted} */
         long durablePosition();
 
-        /** {@return how much room its disk has, in bytes, and what that means} */
+        /** {@return the free space of the disk, and its level} */
         DiskSpace disk();
 
-        /** {@return for how long the write to the disk lasts that is under way; zero if there is none} */
+        /** {@return the duration of the disk write in progress; zero if there is none} */
         Duration writing();
 
         /**
-         * {@return whether it read, at the start, the end of the journal past the page cache} If not, the file system refuses that: a
-         * start after a failed write, on a machine that stayed up, may then take for written what only its memory holds.
+         * {@return whether the end of the journal was read with direct I/O at startup} If the file system does not
+         * support that, a restart after a failed write may treat data as durable that is only in the page cache.
          */
         boolean readsPastCache();
     }
 
-    /** What waits at the node, and what that takes. */
+    /** The node's pending requests and memory use. */
     public sealed interface Load {
-        /** {@return how many calls wait here, its clients' included} */
+        /** {@return the number of pending calls, including those of remote clients} */
         int pendingCalls();
 
-        /** {@return how many may, as {@link Limits#pendingCalls} says} */
+        /** {@return the maximum number of pending calls, {@link Limits#pendingCalls}} */
         int pendingCallsMax();
 
-        /** {@return the bytes of commands that wait here} */
+        /** {@return the bytes of pending commands} */
         long pendingBytes();
 
         /**
-         * {@return the bytes of payload that it holds altogether} What waits, what arrives, slots in memory, answers that are remembered;
-         * at most {@link Limits#memoryBytes} but for what is on its way from one to the other.
+         * {@return the total bytes of payload in memory} This includes pending calls, received frames, slots and the
+         * results that sessions keep. It exceeds {@link Limits#memoryBytes} only by data in transit between these.
          */
         long memoryBytes();
 
-        /** {@return how many it may hold, as {@link Limits#memoryBytes} says} */
+        /** {@return the maximum bytes of payload in memory, {@link Limits#memoryBytes}} */
         long memoryBytesMax();
 
-        /** {@return how many sessions are open in the replicated state} */
+        /** {@return the number of open sessions in the replicated state} */
         int sessions();
 
-        /** {@return how many frames it dropped since it started, because they were not for it or a queue was full} */
+        /**
+         * {@return the number of frames dropped since the start, because they were misaddressed or a queue was full}
+         */
         long framesDropped();
     }
 
     /** The node's connections to other members. */
     public sealed interface Peers {
-        /** {@return the ids of the members that it can reach, ascending} */
+        /** {@return the ids of the reachable members, in ascending order} */
         List<Integer> connected();
     }
 
-    /** What the node knows of the cluster's members as such. */
+    /** The node's view of the membership. */
     public sealed interface Members {
         /**
-         * {@return at the first start of a cluster: the ids of the founders who have not said that they know this node's storage} Until
-         * more than half of the other founders have, once, the node does not vote. Empty from then on.
+         * {@return during the bootstrap, the ids of the initial members that have not yet recorded this node's storage}
+         * The node does not vote until a majority of the other initial members have done so. After that the list is
+         * empty.
          */
         List<Integer> awaitedFounders();
 
-        /** {@return the ids of the members, ascending, as far as this node has read the log} A change may not be settled yet. */
+        /**
+         * {@return the ids of the members according to this node's log, in ascending order} A change may still be in
+         * progress.
+         */
         List<Integer> members();
 
-        /** {@return whether the last change of the members is settled: who was removed is not needed any more} */
+        /**
+         * {@return whether the last membership change is complete, so that the removed members are no longer needed}
+         */
         boolean isSettled();
 
         /** {@return the zone of each member, by id; empty if the cluster counts members and not zones} */
@@ -175,28 +189,28 @@ public final class NodeStatus extends NodeStatusProperties {
         }
 
         /**
-         * {@return the version of the application that every member runs, as far as this node has executed the log} See {@link
+         * {@return the application version that every member runs, according to this node's applied log} See {@link
          * NodeListener#versionChanged}.
          */
         int version();
 
-        /** {@return the version of the application that this node runs, as {@link PaxosNode.Builder#version} was told it} */
+        /** {@return the application version that this node runs, from {@link PaxosNode.Builder#version}} */
         int ownVersion();
 
         /**
-         * {@return the largest command that the cluster takes now, in bytes} Less than this node's {@link Limits#valueBytes} until every
-         * member was started with the larger one.
+         * {@return the size of the largest command that the cluster currently accepts, in bytes} It is lower than this
+         * node's {@link Limits#valueBytes} until every member has been started with the higher limit.
          */
         int valueBytes();
 
         /**
-         * {@return where the cluster's past comes from, for people: the backup or the survivor with which it was founded; empty if it
-         * began with nothing}
+         * {@return a human-readable description of the backup or survivor that the cluster was restored from; empty if
+         * it was not restored}
          */
         String origin();
     }
 
-    /** What takes less is nothing that a person must see. */
+    /** Shorter durations are omitted from the string form. */
     private static final long SHOWN_MILLIS = 100;
 
     private final Whole whole;
@@ -251,9 +265,9 @@ public final class NodeStatus extends NodeStatusProperties {
     }
 
     /**
-     * Makes a status of its values; {@link NodeStatusBuilder} says what each is.
+     * Creates a status from the values that {@link NodeStatusBuilder} describes.
      *
-     * @deprecated use {@link #builder}, which names them and needs only those that matter
+     * @deprecated use {@link #builder}, which has named values with defaults
      */
     @Deprecated(since = "0.1")
     public NodeStatus(
@@ -312,7 +326,7 @@ public final class NodeStatus extends NodeStatusProperties {
                 .failure(failure));
     }
 
-    /** {@return a builder, for tests of what an application makes of a status; it begins with a node that is idle and knows no leader} */
+    /** {@return a builder for tests; by default it describes an idle node that knows no leader} */
     public static NodeStatusBuilder builder() {
         return new NodeStatusBuilder();
     }
@@ -323,13 +337,13 @@ public final class NodeStatus extends NodeStatusProperties {
         return whole.node;
     }
 
-    /** {@return the id of its group} */
+    /** {@return the id of the node's group} */
     @Override
     public int group() {
         return whole.group;
     }
 
-    /** {@return what it is doing} */
+    /** {@return the node's role} */
     @Override
     public Role role() {
         return whole.role;
@@ -340,7 +354,7 @@ public final class NodeStatus extends NodeStatusProperties {
         return whole.role == Role.LEADER;
     }
 
-    /** {@return the id of the leader that it knows of; 0 if none} */
+    /** {@return the id of the leader; 0 if the node knows none} */
     public int leader() {
         return whole.leader;
     }
@@ -350,60 +364,60 @@ public final class NodeStatus extends NodeStatusProperties {
         return whole.leader;
     }
 
-    /** {@return the highest ballot that it promised} */
+    /** {@return the highest ballot that the node has promised} */
     @Override
     public Ballot ballot() {
         return whole.ballot;
     }
 
-    /** {@return the port that it listens on} */
+    /** {@return the port that the node listens on} */
     @Override
     public int port() {
         return whole.port;
     }
 
-    /** {@return why it stopped; null if it runs or was closed} */
+    /** {@return why the node stopped; null if it is running or was closed} */
     @Override
     public @Nullable Throwable failure() {
         return whole.failure;
     }
 
-    /** {@return whether it does its work, and if not, why, and what to do} */
+    /** {@return the node's health, with its problems and advice} */
     public NodeHealth health() {
         return Diagnosis.of(this);
     }
 
-    /** {@return how far it is in the log} */
+    /** {@return the node's progress in the log} */
     @Override
     public Log log() {
         return whole.log;
     }
 
-    /** {@return its newest snapshot, and those on their way} */
+    /** {@return the latest snapshot and the transfers in progress} */
     @Override
     public Snapshots snapshot() {
         return whole.snapshot;
     }
 
-    /** {@return its storage} */
+    /** {@return the status of the storage} */
     @Override
     public Storage storage() {
         return whole.storage;
     }
 
-    /** {@return what waits here, and what that takes} */
+    /** {@return the pending requests and memory use} */
     @Override
     public Load load() {
         return whole.load;
     }
 
-    /** {@return its connections to other members} */
+    /** {@return the connections to other members} */
     @Override
     public Peers peers() {
         return whole.peers;
     }
 
-    /** {@return what it knows of the cluster's members as such} */
+    /** {@return the node's view of the membership} */
     @Override
     public Members membership() {
         return whole.membership;
@@ -424,7 +438,7 @@ public final class NodeStatus extends NodeStatusProperties {
         return whole.hashCode();
     }
 
-    /** {@return all of it in one line for people; programs use the accessors, since the words may change} */
+    /** {@return the status as one human-readable line; its wording may change, so programs should use the accessors} */
     @Override
     public String toString() {
         return whole.toString();

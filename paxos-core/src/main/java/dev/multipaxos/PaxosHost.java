@@ -20,16 +20,16 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs thousands of groups in one process, each with a log, a leader and a state machine of its own. They share one
- * port, one journal and a few threads, and a group with nothing to do sends and writes nothing. All hosts together keep
- * a catalog of the groups; no command of a group passes it. {@code docs/guide/groups.md} has the rest.
+ * Runs thousands of groups in one process, each with its own log, leader and state machine. The groups share one port,
+ * one journal and a few threads, and an idle group sends and writes nothing. The hosts replicate a catalog of the
+ * groups; the commands of a group do not pass through it. See {@code docs/guide/groups.md}.
  *
- * <p><b>Threads.</b> All methods may be called from any thread, and none but {@link #close} waits. Their futures are
- * completed on threads where a callback may wait.
+ * <p><b>Threads.</b> All methods are thread-safe, and only {@link #close} blocks. Their futures complete on threads
+ * where a callback may block.
  *
- * <p><b>Failures.</b> A change of the catalog needs a majority of all hosts, and may be repeated whatever came of it.
- * It fails with {@link PaxosException.NotExecuted} if it cannot be, or as a command does. A state machine that throws
- * stops its group on this host; a storage that fails stops the host.
+ * <p><b>Failures.</b> A change of the catalog needs a majority of all hosts, and is safe to retry after any outcome. It
+ * fails with {@link PaxosException.NotExecuted} if it is invalid, or with the exceptions of a command. A state machine
+ * that throws stops its group on this host, and a storage failure stops the host.
  */
 public final class PaxosHost implements AutoCloseable {
 
@@ -53,16 +53,16 @@ public final class PaxosHost implements AutoCloseable {
     }
 
     /**
-     * Creates a group on the three hosts that have the fewest, or on all if there are fewer than three. If there is one
-     * of this name and type already, nothing changes.
+     * Creates a group on the three hosts with the fewest groups, or on all hosts if there are fewer than three. The
+     * call has no effect if a group with this name and type exists.
      *
      * @param type one of this host's types
-     * @param name its name, unique among the groups of all types; letter case counts
-     * @param <S> the state machine
-     * @param <C> commands
-     * @param <R> their answers
-     * @return the group, once the catalog has it; its first calls wait for a leader
-     * @throws IllegalArgumentException as {@link #group}
+     * @param name a case-sensitive name that is unique among the groups of all types
+     * @param <S> the type of the state machine
+     * @param <C> the type of commands
+     * @param <R> the type of results
+     * @return the group, once it is in the catalog; its first calls wait for a leader
+     * @throws IllegalArgumentException for the reasons given at {@link #group}
      */
     public <S extends StateMachine<C, R>, C, R> CompletableFuture<PaxosGroup<S, C, R>> create(
             GroupType<S, C, R> type, String name) {
@@ -71,16 +71,16 @@ public final class PaxosHost implements AutoCloseable {
     }
 
     /**
-     * Creates a group on so many hosts, as {@link #create(GroupType, String)} does.
+     * Creates a group with a given number of replicas, otherwise like {@link #create(GroupType, String)}.
      *
      * @param type one of this host's types
-     * @param name its name
-     * @param replicas on how many hosts it runs, for ever; 1 to 9
-     * @param <S> the state machine
-     * @param <C> commands
-     * @param <R> their answers
-     * @return the group, once the catalog has it
-     * @throws IllegalArgumentException as {@link #group}, or if the number is out of range
+     * @param name the name of the group
+     * @param replicas the number of hosts that run the group, from 1 to 9; it cannot be changed later
+     * @param <S> the type of the state machine
+     * @param <C> the type of commands
+     * @param <R> the type of results
+     * @return the group, once it is in the catalog
+     * @throws IllegalArgumentException if the number is out of range, or for the reasons given at {@link #group}
      */
     public <S extends StateMachine<C, R>, C, R> CompletableFuture<PaxosGroup<S, C, R>> create(
             GroupType<S, C, R> type, String name, int replicas) {
@@ -92,16 +92,16 @@ public final class PaxosHost implements AutoCloseable {
     }
 
     /**
-     * Stands for a group. Whether there is one, and where, its calls find out.
+     * Returns a handle for a group. Whether the group exists, and where it runs, is checked by each call on the handle.
      *
      * @param type one of this host's types
-     * @param name its name
-     * @param <S> the state machine
-     * @param <C> commands
-     * @param <R> their answers
-     * @return what takes its calls
-     * @throws IllegalArgumentException if the host was not started with this very type; or if the name is empty, longer
-     *     than {@link GroupType#NAME_BYTES_MAX}, or has control characters or spaces at its ends
+     * @param name the name of the group
+     * @param <S> the type of the state machine
+     * @param <C> the type of commands
+     * @param <R> the type of results
+     * @return the handle
+     * @throws IllegalArgumentException if the host was not started with this same type object, or if the name is empty,
+     *     is longer than {@link GroupType#NAME_BYTES_MAX}, or has control characters or leading or trailing spaces
      */
     public <S extends StateMachine<C, R>, C, R> PaxosGroup<S, C, R> group(GroupType<S, C, R> type, String name) {
         check(type);
@@ -116,49 +116,50 @@ public final class PaxosHost implements AutoCloseable {
     }
 
     /**
-     * Ends a group for good, and deletes its state. If there is none of this name, nothing happens.
+     * Removes a group permanently and deletes its state. The call has no effect if the group does not exist.
      *
-     * @param name its name
-     * @return ends when it can choose nothing any more, and the name is free; or {@link PaxosException.OutcomeUnknown}
-     *     if most of its hosts are away, and then it ends when they are back
+     * @param name the name of the group
+     * @return a future that completes when the group can choose no more commands and the name is free, or fails with
+     *     {@link PaxosException.OutcomeUnknown}
      */
     public CompletableFuture<Void> remove(String name) {
         return runtime.calls().remove(GroupType.checkName("group", name), false).thenAccept(id -> {});
     }
 
     /**
-     * Removes a group most of whose hosts are lost for good. If they are only cut off, they go on serving it until they
-     * hear of this.
+     * Removes a group that has permanently lost a majority of its hosts. If those hosts are only partitioned, they
+     * continue to serve the group until they learn of the removal.
      *
-     * @param name its name
-     * @return ends when the name is free
+     * @param name the name of the group
+     * @return a future that completes when the name is free
      */
     public CompletableFuture<Void> forceRemove(String name) {
         return runtime.calls().remove(GroupType.checkName("group", name), true).thenAccept(id -> {});
     }
 
     /**
-     * Moves all groups off a host, dead or alive, and then removes it for good. Where the other hosts are too few,
-     * start a new one first, by {@link Builder#join}. It goes on by itself, whoever crashes meanwhile.
+     * Decommissions a host, running or not: moves all its groups to other hosts, and then removes it permanently. If
+     * too few hosts would remain, first add one with {@link Builder#join}. The operation continues after a crash of any
+     * host.
      *
-     * @param host its id, which never returns
-     * @return how many groups this call has moved, when the directory of the host can be deleted; or {@link
-     *     PaxosException.OutcomeUnknown} if it takes more than an hour
+     * @param host the id of the host; it cannot be reused
+     * @return the number of groups that this call has moved, once the host's directory can be deleted. The future fails
+     *     with {@link PaxosException.OutcomeUnknown} after one hour
      */
     public CompletableFuture<Integer> retire(int host) {
         return runtime.calls().retire(host);
     }
 
     /**
-     * Moves groups until the hosts that this one hears have about equally many, as after one was added.
+     * Rebalances the groups until all reachable hosts have about the same number, for example after a host was added.
      *
-     * @return how many moves that took, when no group is moving any more; or as {@link #retire}
+     * @return the number of moves, once no group is moving; the future fails like that of {@link #retire}
      */
     public CompletableFuture<Integer> spread() {
         return runtime.calls().spread();
     }
 
-    /** {@return the names of the groups on all hosts, the eldest first, as far as this one has heard} */
+    /** {@return the names of the groups on all hosts, oldest first, according to this host's copy of the catalog} */
     public List<String> names() {
         return runtime.catalog().groups().stream()
                 .filter(group -> !group.ending())
@@ -166,7 +167,7 @@ public final class PaxosHost implements AutoCloseable {
                 .toList();
     }
 
-    /** {@return how each group on this host is, by their names; wakes none} */
+    /** {@return the status of each group on this host, sorted by name} Idle groups are not woken. */
     public List<GroupStatus> groups() {
         return runtime.groups().stream()
                 .map(HostedGroup::status)
@@ -174,7 +175,10 @@ public final class PaxosHost implements AutoCloseable {
                 .toList();
     }
 
-    /** {@return how the host is; looks at every group and wakes none. Also works when the host has stopped} */
+    /**
+     * {@return the status of the host} The method visits every group without waking it, and also works after the host
+     * has stopped.
+     */
     public HostStatus status() {
         return runtime.status();
     }
@@ -195,11 +199,11 @@ public final class PaxosHost implements AutoCloseable {
     }
 
     /**
-     * Has something told from now on how much all groups of a type do on this host, as {@link PaxosNode#addMeter} does.
-     * It is called by several threads at a time, and is not told of forces, which belong to no type.
+     * Registers a meter for all groups of a type on this host, like {@link PaxosNode#addMeter}. Several threads call it
+     * concurrently. It receives no fsync events, because these belong to no single type.
      *
      * @param type one of this host's types
-     * @param meter counts, and never waits
+     * @param meter must not block
      */
     public void addMeter(GroupType<?, ?, ?> type, NodeMeter meter) {
         check(type);
@@ -207,10 +211,10 @@ public final class PaxosHost implements AutoCloseable {
     }
 
     /**
-     * Tells a meter no more; what is being told just now may still arrive. Does nothing if it was not added.
+     * Unregisters a meter, if it is registered. The meter may still receive events that are already in progress.
      *
      * @param type one of this host's types
-     * @param meter as it was given to {@link #addMeter}
+     * @param meter a meter that was passed to {@link #addMeter}
      */
     public void removeMeter(GroupType<?, ?, ?> type, NodeMeter meter) {
         check(type);
@@ -218,26 +222,27 @@ public final class PaxosHost implements AutoCloseable {
     }
 
     /**
-     * {@return the {@code host:port} at which others reach this host} It is what {@link Builder#member} or
-     * {@link Builder#join} was told, whatever {@link Builder#bind} says. Also works when the host has stopped.
+     * {@return the {@code host:port} at which peers reach this host} This is the address given to {@link
+     * Builder#member} or {@link Builder#join}, regardless of {@link Builder#bind}. The method also works after the host
+     * has stopped.
      */
     public String address() {
         return address;
     }
 
-    /** {@return the bounds that it was started with} */
+    /** {@return the limits that the host was started with} */
     public Limits limits() {
         return limits;
     }
 
-    /** {@return the types that it was started with} */
+    /** {@return the group types that the host was started with} */
     public List<GroupType<?, ?, ?>> types() {
         return List.copyOf(types);
     }
 
     /**
-     * Stops the host as {@link PaxosNode#close} stops a node. The other hosts notice that its connections end, and
-     * elect leaders for its groups at once.
+     * Stops the host, like {@link PaxosNode#close}. The other hosts notice the closed connections and immediately elect
+     * new leaders for its groups.
      */
     @Override
     public void close() {
@@ -245,8 +250,8 @@ public final class PaxosHost implements AutoCloseable {
     }
 
     /**
-     * Describes a host; {@link #member} or {@link #join}, {@link #storage}, {@link #transport} and {@link #types} must
-     * be given.
+     * Configures a host. {@link #storage}, {@link #transport}, {@link #types}, and either {@link #member} or {@link
+     * #join} are required.
      */
     public static final class Builder {
 
@@ -267,11 +272,11 @@ public final class PaxosHost implements AutoCloseable {
         private Builder() {}
 
         /**
-         * Says which of the founding hosts this is, as {@link PaxosNode.Builder#member} does.
+         * Makes this host one of the initial hosts, like {@link PaxosNode.Builder#member}.
          *
-         * @param id this host's id, 1 to 9,999
-         * @param membership all founding hosts, without zones or quorums of their own; the same on every one of them
-         * @return this
+         * @param id this host's id, from 1 to 9,999
+         * @param membership the initial hosts, without zones or custom quorums; it must be equal on all of them
+         * @return this builder
          */
         public Builder member(int id, Membership membership) {
             this.id = id;
@@ -281,12 +286,13 @@ public final class PaxosHost implements AutoCloseable {
         }
 
         /**
-         * Says that this host comes to others that run, in place of {@link #member}. It becomes one of them by itself,
-         * and gets groups that are created or moved from then on. There may be 64 hosts.
+         * Makes this host join running hosts, as an alternative to {@link #member}. It is added automatically, and
+         * receives groups that are created or moved afterwards. A cluster can have up to 64 hosts.
          *
-         * @param self this host: an id that none ever had, or 0 for the next one, and where others reach it
-         * @param seeds addresses of some hosts, {@code host:port}, at least one
-         * @return this
+         * @param self an id that no host has ever had, or 0 for the next free one, and the address at which peers reach
+         *     this host
+         * @param seeds at least one {@code host:port} of a running host
+         * @return this builder
          */
         public Builder join(Member self, String... seeds) {
             this.id = self.id();
@@ -301,11 +307,11 @@ public final class PaxosHost implements AutoCloseable {
         }
 
         /**
-         * Adds types of groups that this host can run. It gets no others, and does not start without that of a group
-         * that it has.
+         * Adds types of groups that this host can run. Groups of other types are not placed on it, and the start fails
+         * if the type of a stored group is missing.
          *
-         * @param more the types, each with a name of its own
-         * @return this
+         * @param more the types; their names must be distinct
+         * @return this builder
          */
         public Builder types(GroupType<?, ?, ?>... more) {
             types.addAll(List.of(more));
@@ -313,10 +319,10 @@ public final class PaxosHost implements AutoCloseable {
         }
 
         /**
-         * Gives the host its memory, for all groups.
+         * Sets the durable storage that all groups share.
          *
          * @param storage the storage; the host opens and closes it
-         * @return this
+         * @return this builder
          */
         public Builder storage(DurableStorage storage) {
             this.storage = Objects.requireNonNull(storage, "storage");
@@ -324,10 +330,10 @@ public final class PaxosHost implements AutoCloseable {
         }
 
         /**
-         * Gives the host its connections, for all groups.
+         * Sets the transport that all groups share.
          *
          * @param transport the transport; the host starts and closes it
-         * @return this
+         * @return this builder
          */
         public Builder transport(Transport transport) {
             this.transport = Objects.requireNonNull(transport, "transport");
@@ -335,10 +341,10 @@ public final class PaxosHost implements AutoCloseable {
         }
 
         /**
-         * Changes where the host listens; its own address unless called.
+         * Sets the address that the host listens on. The default is its own address.
          *
          * @param bind {@code host:port}
-         * @return this
+         * @return this builder
          */
         public Builder bind(String bind) {
             this.bind = Objects.requireNonNull(bind, "bind");
@@ -346,10 +352,10 @@ public final class PaxosHost implements AutoCloseable {
         }
 
         /**
-         * Changes the times; {@link Timing#defaults} unless called.
+         * Sets the timeouts and intervals. The default is {@link Timing#defaults}.
          *
-         * @param timing the times, without a lease
-         * @return this
+         * @param timing the timeouts and intervals; leases are not supported
+         * @return this builder
          */
         public Builder timing(Timing timing) {
             this.timing = Objects.requireNonNull(timing, "timing");
@@ -357,12 +363,12 @@ public final class PaxosHost implements AutoCloseable {
         }
 
         /**
-         * Changes the bounds; {@link Limits#defaults} unless called. Calls and memory are counted for all groups
-         * together, and one group gets a quarter of the room for calls. {@code alpha} and {@code ring} concern the
-         * catalog only.
+         * Sets the limits. The default is {@link Limits#defaults}. The limits on calls and memory apply to all groups
+         * together, and one group may use a quarter of the limit on calls. {@code alpha} and {@code ring} apply only to
+         * the catalog.
          *
-         * @param limits the bounds
-         * @return this
+         * @param limits the limits
+         * @return this builder
          */
         public Builder limits(Limits limits) {
             this.limits = Objects.requireNonNull(limits, "limits");
@@ -370,11 +376,11 @@ public final class PaxosHost implements AutoCloseable {
         }
 
         /**
-         * Changes how long the journal gets; {@link Retention#defaults} unless called. All of it is counted for all
-         * groups together. {@code unprovedBytes} has no effect, since a host tries snapshots out at once.
+         * Sets how much of the journal is kept, for all groups together. The default is {@link Retention#defaults}.
+         * {@code unprovedBytes} has no effect, because a host verifies snapshots immediately.
          *
-         * @param retention what is kept
-         * @return this
+         * @param retention the retention policy
+         * @return this builder
          */
         public Builder retention(Retention retention) {
             this.retention = Objects.requireNonNull(retention, "retention");
@@ -382,10 +388,10 @@ public final class PaxosHost implements AutoCloseable {
         }
 
         /**
-         * Says which version of the application this is, as {@link PaxosNode.Builder#version} does; 0 unless called.
+         * Sets the version of the application, like {@link PaxosNode.Builder#version}. The default is 0.
          *
          * @param version the version, not negative
-         * @return this
+         * @return this builder
          */
         public Builder version(int version) {
             this.version = version;
@@ -393,10 +399,11 @@ public final class PaxosHost implements AutoCloseable {
         }
 
         /**
-         * Changes how many groups this host takes; 20,000 unless called. Those that it has already stay.
+         * Sets the maximum number of groups that are placed on this host. The default is 20,000. Groups that it already
+         * has remain.
          *
-         * @param groupsMax the number, not negative
-         * @return this
+         * @param groupsMax the maximum, not negative
+         * @return this builder
          */
         public Builder groupsMax(int groupsMax) {
             this.groupsMax = groupsMax;
@@ -404,10 +411,10 @@ public final class PaxosHost implements AutoCloseable {
         }
 
         /**
-         * Asks to be told what happens.
+         * Sets the listener for the host's events.
          *
-         * @param listener who is told
-         * @return this
+         * @param listener the listener
+         * @return this builder
          */
         public Builder listener(HostListener listener) {
             this.listener = Objects.requireNonNull(listener, "listener");
@@ -415,13 +422,14 @@ public final class PaxosHost implements AutoCloseable {
         }
 
         /**
-         * Reads the storage, binds, and runs the host. It opens its groups in the background, and takes calls at once.
+         * Reads the storage, binds the port and starts the host. It accepts calls immediately, and opens its groups in
+         * the background.
          *
-         * @return the running host, which keeps its process alive until it is closed
-         * @throws PaxosException.InvalidConfiguration if anything that was given makes no sense, naming all of it;
-         *     nothing was touched
-         * @throws PaxosException.StartFailed if the storage or the address cannot be had, or the type of a group is
-         *     missing
+         * @return the running host, which keeps the JVM alive until it is closed
+         * @throws PaxosException.InvalidConfiguration if a setting is invalid; the message lists all problems, and
+         *     nothing has been modified
+         * @throws PaxosException.StartFailed if the storage cannot be opened, the address cannot be bound, or the type
+         *     of a stored group is missing
          */
         public PaxosHost start() {
             Introduction self = new Introduction("host", id, membership, joining, bind);

@@ -20,21 +20,22 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One member of a cluster, running in this process: it votes, keeps the log, executes it, and takes commands and reads.
+ * A member of a cluster that runs in this process. It votes, stores and applies the log, and serves commands and reads.
  *
- * <p><b>Threads.</b> All methods may be called from any thread, and none of them but {@link #close} waits. An answer completes its
- * future on the thread that runs the state machine ({@code paxos-ID-apply}): what is chained to it holds up the commands behind it, so it
- * must be quick, or use the {@code Async} variants. To wait there for a call that is not done ({@code join}, {@code get}) throws an {@link
- * IllegalStateException} at once; a wait of another kind ends with the deadline of the call. What ends without the state machine, a
- * call at its deadline or a {@link #snapshot}, completes its future on a thread that nothing depends on, where a callback may wait. The protocol runs none of the application's
- * code but codecs. All threads of the node have the state machine's class loader as their context class loader.
+ * <p><b>Threads.</b> All methods are thread-safe, and only {@link #close} blocks. A result completes its future on the
+ * apply thread ({@code paxos-ID-apply}), so a dependent action delays later commands; keep it short, or use the {@code
+ * Async} variants. On that thread, {@code join} or {@code get} on an unfinished call throws an {@link
+ * IllegalStateException} immediately, and any other wait ends at the call's deadline. A call that ends without the
+ * state machine, such as a timeout or a {@link #snapshot}, completes on a callback thread, where dependent actions may
+ * block. The protocol thread runs no application code except codecs. All threads of the node use the state machine's
+ * class loader as their context class loader.
  *
- * <p><b>Failures.</b> Futures fail with a {@link PaxosException}, whose kind says what is true. If the storage fails, an invariant
- * is found broken or the state machine throws, the node stops: {@link #status} and {@link NodeListener#stopped} tell the cause,
- * and every open and later call fails with it.
+ * <p><b>Failures.</b> Futures fail with a {@link PaxosException}, whose type states whether the command may have been
+ * applied. The node stops if its storage fails, an invariant is violated or the state machine throws. {@link #status}
+ * and {@link NodeListener#stopped} then report the cause, and all pending and later calls fail with it.
  *
- * @param <C> commands
- * @param <R> their answers
+ * @param <C> the type of commands
+ * @param <R> the type of results
  */
 public final class PaxosNode<C, R> implements AutoCloseable {
 
@@ -49,13 +50,13 @@ public final class PaxosNode<C, R> implements AutoCloseable {
     }
 
     /**
-     * Begins to describe a node.
+     * Creates a builder for a node.
      *
-     * @param stateMachine what is replicated
-     * @param commands how commands, and queries of clients, become bytes
-     * @param answers how answers become bytes
-     * @param <C> commands
-     * @param <R> their answers
+     * @param stateMachine the state to replicate
+     * @param commands the codec for commands and for the queries of clients
+     * @param answers the codec for results
+     * @param <C> the type of commands
+     * @param <R> the type of results
      * @return a builder
      */
     public static <C, R> Builder<C, R> builder(StateMachine<C, R> stateMachine, Codec<C> commands, Codec<R> answers) {
@@ -66,10 +67,13 @@ public final class PaxosNode<C, R> implements AutoCloseable {
     }
 
     /**
-     * Begins to describe a witness: a member that votes and keeps the log, but has no state machine and never leads. Two members with state and a
-     * witness survive the loss of any one of the three, and the witness needs little memory and hardly any CPU. It takes disk for the log and for
-     * one snapshot, which it has from the other members. It takes no commands and answers no queries; clients that come to it are sent to the
-     * leader. A member can be started as a witness, or a witness with a state machine, on the same storage.
+     * Creates a builder for a witness: a member that votes and stores the log, but has no state machine and never
+     * leads.
+     *
+     * <p>Two members with state and one witness survive the loss of any one of the three. A witness needs little memory
+     * and CPU, and disk space for the log and one snapshot, which it fetches from the other members. It serves no
+     * commands or queries, and redirects clients to the leader. The same storage can be started with or without a state
+     * machine.
      *
      * @return a builder
      */
@@ -78,92 +82,96 @@ public final class PaxosNode<C, R> implements AutoCloseable {
     }
 
     /**
-     * Puts a command into the log, from any member, with the deadline of {@link Timing#callDeadline}.
+     * Proposes a command with the default timeout, {@link Timing#callDeadline}.
      *
      * @param command the command
-     * @return its answer, when this node has executed it; see {@link #propose(Object, Duration)}
+     * @return the result, once this node has applied the command; see {@link #propose(Object, Duration)}
      */
     public CompletableFuture<R> propose(C command) {
         return propose(command, callDeadline);
     }
 
     /**
-     * Puts a command into the log, from any member. The node sends it again when it must, and it is executed at most once all the
-     * same. Commands that are open at the same time may be executed in any order.
+     * Proposes a command. Any member accepts commands. The node retries when necessary, and the command is still
+     * applied at most once. Concurrent commands may be applied in any order.
      *
      * @param command the command
-     * @param deadline how long the caller waits
-     * @return its answer, when this node has executed it; or {@link PaxosException.Overloaded} or {@link
-     *     PaxosException.DiskFull} at once, {@link PaxosException.Unavailable}, {@link PaxosException.OutcomeUnknown}, {@link PaxosException.NotExecuted}, {@link
-     *     PaxosException.SessionExpired} or {@link PaxosException.NodeStopped}
-     * @throws IllegalArgumentException if the encoded command is larger than {@link Limits#valueBytes}, or the deadline is not
-     *     positive
+     * @param deadline the timeout of the call
+     * @return the result, once this node has applied the command. The future fails immediately with {@link
+     *     PaxosException.Overloaded} or {@link PaxosException.DiskFull}, or later with {@link
+     *     PaxosException.Unavailable}, {@link PaxosException.OutcomeUnknown}, {@link PaxosException.NotExecuted},
+     *     {@link PaxosException.SessionExpired} or {@link PaxosException.NodeStopped}
+     * @throws IllegalArgumentException if the encoded command is larger than {@link Limits#valueBytes}, or the deadline
+     *     is not positive
      */
     public CompletableFuture<R> propose(C command, Duration deadline) {
         return runtime.propose(command, deadline);
     }
 
     /**
-     * Puts a command into the log, with the deadline of {@link Timing#callDeadline}, and notes that its effects were
-     * seen.
+     * Proposes a command with the default timeout, {@link Timing#callDeadline}, and records its slot in a bookmark.
      *
      * @param command the command
-     * @param seen is raised to the command's slot before the answer is told; reads {@linkplain Freshness#after after}
-     *     it see the command
-     * @return its answer; see {@link #propose(Object, Duration)}
+     * @param seen advances to the command's slot before the future completes, so that reads {@linkplain Freshness#after
+     *     after} it see the command
+     * @return the result; see {@link #propose(Object, Duration)}
      */
     public CompletableFuture<R> propose(C command, Bookmark seen) {
         return propose(command, seen, callDeadline);
     }
 
     /**
-     * Puts a command into the log, and notes that its effects were seen.
+     * Proposes a command and records its slot in a bookmark.
      *
      * @param command the command
-     * @param seen is raised to the command's slot before the answer is told; reads {@linkplain Freshness#after after}
-     *     it see the command
-     * @param deadline how long the caller waits
-     * @return its answer; see {@link #propose(Object, Duration)}
+     * @param seen advances to the command's slot before the future completes, so that reads {@linkplain Freshness#after
+     *     after} it see the command
+     * @param deadline the timeout of the call
+     * @return the result; see {@link #propose(Object, Duration)}
      */
     public CompletableFuture<R> propose(C command, Bookmark seen, Duration deadline) {
         return runtime.propose(command, deadline, Objects.requireNonNull(seen, "bookmark"));
     }
 
     /**
-     * Gives access to the state machine: {@code node.reader(Counter.class).read(Consistency.LINEARIZABLE, counter -> counter.value())}.
-     * A reader may be kept, and serves any number of reads until the node ends.
+     * Returns a typed reader of the state machine, as in {@code
+     * node.reader(Counter.class).read(Consistency.LINEARIZABLE, counter -> counter.value())}. The reader can be reused
+     * until the node stops.
      *
-     * @param type the class of the state machine, or one that it extends or implements. It may stand behind others, if each of these
-     *     is a {@link StateMachineWrapper}
-     * @param <S> the state machine's class
-     * @return a reader of it
-     * @throws IllegalArgumentException if the node's state machine is none of these; the message names both classes
+     * @param type the class of the state machine, or a supertype. The state machine may be wrapped in any number of
+     *     {@link StateMachineWrapper}s
+     * @param <S> the type of the state machine
+     * @return the reader
+     * @throws IllegalArgumentException if the node's state machine is not of this type; the message names both classes
      */
     public <S> StateReader<S> reader(Class<S> type) {
         return new StateReader<>(this, stateMachine, Objects.requireNonNull(type, "type"));
     }
 
     /**
-     * Reads, with the deadline of {@link Timing#callDeadline}. {@link #reader} does the same and hands the state machine over.
+     * Reads the state with the default timeout, {@link Timing#callDeadline}. A {@link #reader} also passes the state
+     * machine to the query.
      *
-     * @param consistency how fresh it must be
-     * @param query reads the state; runs on the thread that applies, between two commands, and must change nothing
-     * @param <T> what it finds
-     * @return what it found; see {@link #read(Consistency, Supplier, Duration)}
+     * @param consistency the required consistency
+     * @param query runs on the apply thread between two commands, and must not modify the state
+     * @param <T> the type of the query's result
+     * @return the query's result; see {@link #read(Consistency, Supplier, Duration)}
      */
     public <T> CompletableFuture<T> read(Consistency consistency, Supplier<T> query) {
         return read(consistency, query, callDeadline);
     }
 
     /**
-     * Reads, on any member. {@link #reader} does the same and hands the state machine over.
+     * Reads the state on this member. A {@link #reader} also passes the state machine to the query.
      *
-     * @param consistency how fresh it must be; with {@link Consistency#LEASE} the query may run twice, the lease having ended meanwhile
-     * @param query reads the state; runs on the thread that applies, between two commands, and must change nothing
-     * @param deadline how long the caller waits
-     * @param <T> what it finds
-     * @return what it found, or what the query threw; or {@link PaxosException.Overloaded} at once, {@link
-     *     PaxosException.Unavailable} or {@link PaxosException.NodeStopped}
+     * @param consistency the required consistency; with {@link Consistency#LEASE} the query runs again if the lease
+     *     expires meanwhile
+     * @param query runs on the apply thread between two commands, and must not modify the state
+     * @param deadline the timeout of the call
+     * @param <T> the type of the query's result
+     * @return the query's result or exception. The future also fails immediately with {@link
+     *     PaxosException.Overloaded}, or later with {@link PaxosException.Unavailable} or {@link
+     *     PaxosException.NodeStopped}
      * @throws IllegalArgumentException if the deadline is not positive
      */
     public <T> CompletableFuture<T> read(Consistency consistency, Supplier<T> query, Duration deadline) {
@@ -171,27 +179,27 @@ public final class PaxosNode<C, R> implements AutoCloseable {
     }
 
     /**
-     * Reads, with the deadline of {@link Timing#callDeadline}. {@link #reader} does the same and hands the state
-     * machine over.
+     * Reads the state with the default timeout, {@link Timing#callDeadline}. A {@link #reader} also passes the state
+     * machine to the query.
      *
-     * @param freshness how fresh it must be
-     * @param query reads the state; runs on the thread that applies, between two commands, and must change nothing
-     * @param <T> what it finds
-     * @return what it found; see {@link #read(Freshness, Supplier, Duration)}
+     * @param freshness the required freshness
+     * @param query runs on the apply thread between two commands, and must not modify the state
+     * @param <T> the type of the query's result
+     * @return the query's result; see {@link #read(Freshness, Supplier, Duration)}
      */
     public <T> CompletableFuture<T> read(Freshness freshness, Supplier<T> query) {
         return read(freshness, query, callDeadline);
     }
 
     /**
-     * Reads, on any member. {@link #reader} does the same and hands the state machine over.
+     * Reads the state on this member. A {@link #reader} also passes the state machine to the query.
      *
-     * @param freshness how fresh it must be; with {@link Consistency#LEASE} the query may run twice, the lease having
-     *     ended meanwhile
-     * @param query reads the state; runs on the thread that applies, between two commands, and must change nothing
-     * @param deadline how long the caller waits
-     * @param <T> what it finds
-     * @return as {@link #read(Consistency, Supplier, Duration)}
+     * @param freshness the required freshness; with {@link Consistency#LEASE} the query runs again if the lease expires
+     *     meanwhile
+     * @param query runs on the apply thread between two commands, and must not modify the state
+     * @param deadline the timeout of the call
+     * @param <T> the type of the query's result
+     * @return the query's result; see {@link #read(Consistency, Supplier, Duration)}
      * @throws IllegalArgumentException if the deadline is not positive
      */
     public <T> CompletableFuture<T> read(Freshness freshness, Supplier<T> query, Duration deadline) {
@@ -199,24 +207,24 @@ public final class PaxosNode<C, R> implements AutoCloseable {
         return runtime.read(freshness, at -> query.get(), deadline);
     }
 
-    /** As {@link StateReader#watch}. */
+    /** Implements {@link StateReader#watch}. */
     <T> Watch watch(Supplier<T> query, Consumer<? super T> listener) {
         return runtime.watch(query, listener);
     }
 
-    /** As {@link StateReader#readAt}, with the deadline of {@link Timing#callDeadline}. */
+    /** Implements {@link StateReader#readAt} with the default timeout. */
     <T> CompletableFuture<T> readAt(Freshness freshness, Function<StateMachine.Context, T> query) {
         return runtime.read(freshness, query, callDeadline);
     }
 
     /**
-     * Takes a snapshot of this node's state machine now, and lets go of the part of its journal that {@link Retention} does not
-     * keep. The node takes snapshots by itself as its journal grows; this is for the moment before something that somebody does
-     * to the machine. A second call, while one is being taken, gets one of its own, unless nothing was executed in between.
+     * Takes a snapshot of this node's state machine, and deletes the part of the journal that {@link Retention} does
+     * not keep. The node also takes snapshots automatically as its journal grows; use this method before maintenance. A
+     * call during a running snapshot causes another one, unless no slot was applied in between.
      *
-     * @return the last slot whose effects are in it, once it is durable; 0 if nothing was executed yet. Or {@link
-     *     PaxosException.SnapshotFailed}, if the disk or the state machine failed, which changes nothing, {@link
-     *     PaxosException.Overloaded} at once, or {@link PaxosException.NodeStopped}
+     * @return the last slot in the snapshot, once it is durable; 0 if no slot has been applied. The future fails
+     *     immediately with {@link PaxosException.Overloaded}, or later with {@link PaxosException.NodeStopped} or
+     *     {@link PaxosException.SnapshotFailed}. A failed snapshot changes nothing
      */
     public CompletableFuture<Long> snapshot() {
         return runtime.snapshot();
@@ -249,33 +257,34 @@ public final class PaxosNode<C, R> implements AutoCloseable {
     }
 
     /**
-     * Changes who the members are, from any member: {@code node.members().replace(3, 4)} puts node 4 in the place of node 3, which may be dead.
+     * Returns the interface for membership changes, which works on any member. For example, {@code
+     * node.members().replace(3, 4)} replaces node 3, which may be down, with node 4.
      *
-     * @return what asks for changes; may be kept
+     * @return an object that can be reused
      */
     public Members members() {
         return Members.by(runtime::changeMembers);
     }
 
     /**
-     * Has another member lead, whichever knows the most of the log, with the deadline of {@link Timing#callDeadline}. See {@link
-     * #transferLeadership(int)}.
+     * Transfers leadership to the most up-to-date member, with the default timeout, {@link Timing#callDeadline}.
      *
-     * @return the id of the new leader, when this node knows it; or as there
+     * @return the id of the new leader, once this node knows it; see {@link #transferLeadership(int)}
      */
     public CompletableFuture<Integer> transferLeadership() {
         return runtime.transferLeadership(0, callDeadline);
     }
 
     /**
-     * Has a certain member lead, so that the one that leads now can be stopped, or has less to do. May be called on any member. No call
-     * fails: commands and linearizable reads wait for some milliseconds, until the new leader takes them. If the present leader does not
-     * get that far within {@link Timing#election}, it goes on to lead.
+     * Transfers leadership to a given member, for example before the current leader is stopped. Any member accepts this
+     * call. No request fails during the transfer: commands and linearizable reads wait a few milliseconds for the new
+     * leader. If the transfer does not finish within the election timeout, {@link Timing#election}, the current leader
+     * continues.
      *
-     * @param node who shall lead; if it leads already, nothing happens
-     * @return the id of the new leader, when this node knows it; it is another than that of {@code node} if that one failed meanwhile. Or
-     *     {@link PaxosException.Unavailable}, if leadership was not handed over, with the reason; {@link PaxosException.Overloaded} at once,
-     *     or {@link PaxosException.NodeStopped}
+     * @param node the id of the new leader; the call has no effect if that member already leads
+     * @return the id of the new leader, once this node knows it; it differs from {@code node} if that member failed
+     *     meanwhile. The future fails immediately with {@link PaxosException.Overloaded}, or later with {@link
+     *     PaxosException.NodeStopped}, or with {@link PaxosException.Unavailable}, which states why the transfer failed
      * @throws IllegalArgumentException if the id is not positive
      */
     public CompletableFuture<Integer> transferLeadership(int node) {
@@ -286,55 +295,55 @@ public final class PaxosNode<C, R> implements AutoCloseable {
     }
 
     /**
-     * Has something told from now on how much this node does and how long that takes. For metrics; there may be
-     * several.
+     * Registers a meter that receives this node's operation counts and latencies. A node can have several meters.
      *
-     * @param meter counts, and never waits
+     * @param meter must not block
      */
     public void addMeter(NodeMeter meter) {
         runtime.add(Objects.requireNonNull(meter, "meter"));
     }
 
     /**
-     * Ends {@link #addMeter}; nothing happens if the meter is not there. What is on its way to it may still come.
+     * Unregisters a meter, if it is registered. The meter may still receive events that are already in progress.
      *
-     * @param meter hears no more
+     * @param meter a meter that was passed to {@link #addMeter}
      */
     public void removeMeter(NodeMeter meter) {
         runtime.remove(Objects.requireNonNull(meter, "meter"));
     }
 
     /**
-     * Looks at the end of this node's log, for pages and tests that show how values are chosen. Costs the protocol some
-     * microseconds, and nothing while nobody asks.
+     * Returns the last slots of this node's log, for diagnostic pages and tests. Each call takes a few microseconds of
+     * the protocol thread.
      *
-     * @param count how many slots at most, 1 to 128
-     * @return the last ones about which the node knows anything, ascending; or {@link PaxosException.Overloaded} at once, {@link
-     *     PaxosException.Unavailable} or {@link PaxosException.NodeStopped}
+     * @param count the maximum number of slots, from 1 to 128
+     * @return the last slots that the node knows of, in ascending order. The future fails immediately with {@link
+     *     PaxosException.Overloaded}, or later with {@link PaxosException.Unavailable} or {@link
+     *     PaxosException.NodeStopped}
      * @throws IllegalArgumentException if the count is out of range
      */
     public CompletableFuture<List<LogSlot>> lastSlots(int count) {
         return runtime.lastSlots(count);
     }
 
-    /** {@return what the node looks like; never waits, also works when the node has stopped} */
+    /** {@return the current status} This method does not block, and also works after the node has stopped. */
     public NodeStatus status() {
         return runtime.status();
     }
 
     /**
-     * Stops the node: open calls fail with {@link PaxosException.NodeStopped}, what was handed to the disk is finished, every
-     * thread is joined, transport and storage are closed. A second call waits for the same end.
+     * Stops the node. Pending calls fail with {@link PaxosException.NodeStopped}, pending disk writes finish, all
+     * threads are joined, and the transport and storage are closed. A second call waits for the same shutdown.
      *
-     * <p>A node that leads has another member lead first, as {@link #transferLeadership()} does, so that the others go on at once. It takes
-     * a second for that at most, and mostly some milliseconds.
+     * <p>A leader first transfers its leadership, as {@link #transferLeadership()} does, so that the cluster needs no
+     * election timeout. This usually takes a few milliseconds, and at most one second.
      *
-     * <p>Code of the application that the node has called, a command, a query or a callback, is waited for too, but no longer than 10 s
-     * altogether; then a warning in the log says where it is. If it may still touch the storage, that stays locked until it returns. A
-     * thread that has called {@link System#exit} is not waited for, so that a shutdown hook can close the node.
+     * <p>The method waits up to 10 s in total for running application code, such as a command, query or callback, and
+     * then logs a warning with its location. If that code may still access the storage, the storage stays locked until
+     * it returns. A thread that has called {@link System#exit} is not awaited, so a shutdown hook can close the node.
      *
-     * <p>May be called anywhere. On the threads that the end itself needs, those of the state machine, the snapshots and the protocol, it
-     * begins the end and returns, and another thread does the rest.
+     * <p>Any thread may call this method. On the apply, snapshot and protocol threads, which the shutdown itself needs,
+     * it starts the shutdown and returns.
      */
     @Override
     public void close() {
@@ -342,10 +351,11 @@ public final class PaxosNode<C, R> implements AutoCloseable {
     }
 
     /**
-     * Describes a node; {@link #member} or {@link #join}, {@link #storage} and {@link #transport} must be given.
+     * Configures a node. {@link #storage}, {@link #transport}, and either {@link #member} or {@link #join} are
+     * required.
      *
-     * @param <C> commands
-     * @param <R> their answers
+     * @param <C> the type of commands
+     * @param <R> the type of results
      */
     public static final class Builder<C, R> {
         private final StateMachine<C, R> stateMachine;
@@ -374,11 +384,12 @@ public final class PaxosNode<C, R> implements AutoCloseable {
         }
 
         /**
-         * Says which member this is. On an empty storage the cluster is founded; a used one is reopened, and must be the same.
+         * Makes this node one of the initial members. On an empty storage it bootstraps the cluster; a used storage
+         * must belong to the same cluster.
          *
          * @param id this node's id
-         * @param membership all founding members, this one included; the same on every one of them
-         * @return this
+         * @param membership the initial members, including this node; it must be equal on all of them
+         * @return this builder
          */
         public Builder<C, R> member(int id, Membership membership) {
             this.node = id;
@@ -388,14 +399,16 @@ public final class PaxosNode<C, R> implements AutoCloseable {
         }
 
         /**
-         * Says that this node comes to a cluster that runs, in place of {@link #member}. It never founds one. On an empty storage it asks who the
-         * members are, executes the log as they do, and becomes a member when it is added: {@link PaxosNode#members}. On a used storage it goes on
-         * where it was; then the addresses are where it looks first, in case all members have moved. So this suits every start but the very
-         * first of a cluster.
+         * Makes this node join a running cluster, as an alternative to {@link #member}. It never bootstraps a cluster.
          *
-         * @param self this node: an id that no member ever had, where others reach it, and its zone if the members have zones
-         * @param seeds addresses of some members, {@code host:port}, at least one; it does no harm if some are gone
-         * @return this
+         * <p>On an empty storage the node asks the seeds for the members, and follows the log without voting until it
+         * is added through {@link PaxosNode#members}. On a used storage it resumes, and uses the seeds to find members
+         * whose addresses have changed. This method therefore suits every start except the first start of a cluster.
+         *
+         * @param self an id that no member has ever had, the address at which peers reach this node, and its zone if
+         *     the cluster uses zones
+         * @param seeds at least one {@code host:port} of a member; some may be unreachable
+         * @return this builder
          */
         public Builder<C, R> join(Member self, String... seeds) {
             Objects.requireNonNull(self, "self");
@@ -411,22 +424,23 @@ public final class PaxosNode<C, R> implements AutoCloseable {
         }
 
         /**
-         * As {@link #join(Member, String...)}, with the next free id on an empty storage, and the one that it had on a used one: all machines of a
-         * service can be started alike. {@link NodeStatus#node} tells it.
+         * Joins like {@link #join(Member, String...)}, but without a fixed id, so that all machines can use the same
+         * configuration. The node takes the next free id on an empty storage, and its previous id on a used one. {@link
+         * NodeStatus#node} returns the id.
          *
-         * @param address where others reach this node, {@code host:port}
-         * @param seeds addresses of some members, {@code host:port}, at least one
-         * @return this
+         * @param address the {@code host:port} at which peers reach this node
+         * @param seeds at least one {@code host:port} of a member
+         * @return this builder
          */
         public Builder<C, R> join(String address, String... seeds) {
             return join(new Member(0, address), seeds);
         }
 
         /**
-         * Gives the node its memory.
+         * Sets the durable storage for the node's journal and snapshots.
          *
          * @param storage the storage; the node opens and closes it
-         * @return this
+         * @return this builder
          */
         public Builder<C, R> storage(DurableStorage storage) {
             this.storage = Objects.requireNonNull(storage, "storage");
@@ -434,10 +448,10 @@ public final class PaxosNode<C, R> implements AutoCloseable {
         }
 
         /**
-         * Gives the node its connections.
+         * Sets the transport for connections to peers and clients.
          *
          * @param transport the transport; the node starts and closes it
-         * @return this
+         * @return this builder
          */
         public Builder<C, R> transport(Transport transport) {
             this.transport = Objects.requireNonNull(transport, "transport");
@@ -445,10 +459,10 @@ public final class PaxosNode<C, R> implements AutoCloseable {
         }
 
         /**
-         * Changes the times; {@link Timing#defaults} unless called.
+         * Sets the timeouts and intervals. The default is {@link Timing#defaults}.
          *
-         * @param timing the times
-         * @return this
+         * @param timing the timeouts and intervals
+         * @return this builder
          */
         public Builder<C, R> timing(Timing timing) {
             this.timing = Objects.requireNonNull(timing, "timing");
@@ -456,10 +470,10 @@ public final class PaxosNode<C, R> implements AutoCloseable {
         }
 
         /**
-         * Changes the bounds; {@link Limits#defaults} unless called.
+         * Sets the limits on sizes and queues. The default is {@link Limits#defaults}.
          *
-         * @param limits the bounds
-         * @return this
+         * @param limits the limits
+         * @return this builder
          */
         public Builder<C, R> limits(Limits limits) {
             this.limits = Objects.requireNonNull(limits, "limits");
@@ -467,10 +481,10 @@ public final class PaxosNode<C, R> implements AutoCloseable {
         }
 
         /**
-         * Changes when snapshots are taken and what is kept; {@link Retention#defaults} unless called.
+         * Sets when snapshots are taken and how much of the journal is kept. The default is {@link Retention#defaults}.
          *
-         * @param retention what is kept
-         * @return this
+         * @param retention the retention policy
+         * @return this builder
          */
         public Builder<C, R> retention(Retention retention) {
             this.retention = Objects.requireNonNull(retention, "retention");
@@ -478,12 +492,13 @@ public final class PaxosNode<C, R> implements AutoCloseable {
         }
 
         /**
-         * Says which version of the application this is; 0 unless called. Count it up with each release that brings the state machine
-         * something that earlier ones could not read or would execute otherwise. The log says when every member runs it: {@link
-         * NodeListener#versionChanged}, {@link StateMachine.Context#version}. From then on no member starts with an earlier one.
+         * Sets the version of the application. The default is 0. Increase it with each release whose commands earlier
+         * releases cannot read or would apply differently. The log records when every member runs the version ({@link
+         * NodeListener#versionChanged}, {@link StateMachine.Context#version}). After that, no member can start with an
+         * earlier one.
          *
          * @param version the version, not negative
-         * @return this
+         * @return this builder
          */
         public Builder<C, R> version(int version) {
             this.version = version;
@@ -491,12 +506,13 @@ public final class PaxosNode<C, R> implements AutoCloseable {
         }
 
         /**
-         * Says how much this member wants to lead, as against the others; 0 unless called. Whoever has the highest number leads, once it has been
-         * connected, up to date and with room on its disk for eight times {@link Timing#election}; until then, and whenever it cannot, another
-         * member does. No call fails by that.
+         * Sets this member's priority for leadership. The default is 0. The member with the highest priority becomes
+         * the leader once it has been connected, up to date and with free disk space for eight election timeouts
+         * ({@link Timing#election}). Until then, and whenever it is unavailable, another member leads. The transfer
+         * fails no call.
          *
-         * @param priority any number; a member in the machine room of most clients has a higher one, for instance
-         * @return this
+         * @param priority any number; for example, a higher one for a member that is close to most clients
+         * @return this builder
          */
         public Builder<C, R> priority(int priority) {
             this.priority = priority;
@@ -504,13 +520,13 @@ public final class PaxosNode<C, R> implements AutoCloseable {
         }
 
         /**
-         * Says whether the thread of the protocol always forces the journal to the disk; false unless called.
+         * Sets whether the protocol thread always calls fsync on the journal itself. The default is false.
          *
-         * @param forceOnLoop false: it does while it has nothing else to do and the disk has been quick, which saves
-         *     two hand-overs between threads for each force; otherwise a thread of its own does, so that a force that
-         *     takes long delays neither heartbeats nor what needs no disk. True: always, for disks on which no force
-         *     takes nearly as long as {@link Timing#election}, else the others look for a new leader
-         * @return this
+         * @param forceOnLoop if false, the protocol thread syncs only while it is idle and the disk has been fast,
+         *     which saves two thread switches. Otherwise a separate thread syncs, so that a slow fsync does not delay
+         *     heartbeats. Use true only if no fsync comes close to the election timeout, {@link Timing#election}; a
+         *     slower one causes an election
+         * @return this builder
          */
         public Builder<C, R> forceOnLoop(boolean forceOnLoop) {
             this.forcesOnLoop = forceOnLoop;
@@ -518,14 +534,16 @@ public final class PaxosNode<C, R> implements AutoCloseable {
         }
 
         /**
-         * Starts the node on a directory that the other members have refused as an old copy; false unless called. A directory keeps such a
-         * refusal, and no start gets further, because an old copy would lose what was acknowledged. But if they were no members, but a
-         * copy of the whole cluster that ran elsewhere, the directory is the right one: end that copy, then start this node once with
-         * true. Where a real member refuses the directory, the node stops again. Likewise for a directory that is not used again since its
-         * state was another one than that of the others, if you know that it is the right one.
+         * Clears the marker that keeps a refused data directory from starting. The default is false.
          *
-         * @param forgetRefusal whether to forget it
-         * @return this
+         * <p>A directory that peers have refused as an old copy records that, because it could lose acknowledged
+         * commands. If those peers belonged to a copy of the whole cluster, the directory is valid: stop the copy, and
+         * start this node once with true. If a real member refuses the directory, the node stops again. The same
+         * applies to a directory that was refused because its state diverged, if you know that its state is the correct
+         * one.
+         *
+         * @param forgetRefusal whether to clear the marker
+         * @return this builder
          */
         public Builder<C, R> forgetRefusal(boolean forgetRefusal) {
             this.forgetRefusal = forgetRefusal;
@@ -533,10 +551,10 @@ public final class PaxosNode<C, R> implements AutoCloseable {
         }
 
         /**
-         * Asks to be told what happens, on a thread of the listener's own.
+         * Sets the listener for the node's events. It runs on its own thread.
          *
-         * @param listener who is told
-         * @return this
+         * @param listener the listener
+         * @return this builder
          */
         public Builder<C, R> listener(NodeListener listener) {
             this.listener = Objects.requireNonNull(listener, "listener");
@@ -544,10 +562,10 @@ public final class PaxosNode<C, R> implements AutoCloseable {
         }
 
         /**
-         * Changes where the node listens; its own address in the membership unless called.
+         * Sets the address that the node listens on. The default is its own address in the membership.
          *
-         * @param address {@code host:port}; port 0 for any free one
-         * @return this
+         * @param address {@code host:port}; port 0 selects any free port
+         * @return this builder
          */
         public Builder<C, R> bind(String address) {
             this.bind = Objects.requireNonNull(address, "address");
@@ -555,10 +573,10 @@ public final class PaxosNode<C, R> implements AutoCloseable {
         }
 
         /**
-         * Changes the group; 1 unless called.
+         * Sets the group id. The default is 1.
          *
-         * @param group the group's id, positive, the same on every member
-         * @return this
+         * @param group a positive id that is equal on all members
+         * @return this builder
          */
         public Builder<C, R> group(int group) {
             this.group = group;
@@ -566,18 +584,19 @@ public final class PaxosNode<C, R> implements AutoCloseable {
         }
 
         /**
-         * Opens the storage, executes what it holds, binds, and runs the node. The node takes calls at once; they wait for a
-         * leader.
+         * Opens the storage, replays the journal, binds the port and starts the node. The node accepts calls
+         * immediately; they wait until there is a leader.
          *
-         * <p>Each start needs a state machine object of its own, since what the storage holds is executed with it.
+         * <p>Each start needs a new state machine object, because the journal is replayed into it.
          *
-         * <p>A running node keeps its process alive until it is closed. So a program whose {@code main} fails behind this does not end by
-         * itself: put the node into a try with resources, or call {@link System#exit} and close the node in a shutdown hook.
+         * <p>A running node keeps the JVM alive until it is closed, even if {@code main} throws. Use
+         * try-with-resources, or call {@link System#exit} and close the node in a shutdown hook.
          *
          * @return the running node
-         * @throws PaxosException.InvalidConfiguration if anything that was given makes no sense, naming all of it; nothing was
-         *     touched
-         * @throws PaxosException.StartFailed if the storage or the address cannot be had, or the state machine threw
+         * @throws PaxosException.InvalidConfiguration if a setting is invalid; the message lists all problems, and
+         *     nothing has been modified
+         * @throws PaxosException.StartFailed if the storage cannot be opened, the address cannot be bound, or the state
+         *     machine throws
          */
         public PaxosNode<C, R> start() {
             Introduction self = new Introduction("node", node, membership, joining, bind);
@@ -597,7 +616,8 @@ public final class PaxosNode<C, R> implements AutoCloseable {
                             timing,
                             limits,
                             retention,
-                            stateMachine instanceof NoState ? Integer.MAX_VALUE : version, // a witness reads every one
+                            // a witness supports every version
+                            stateMachine instanceof NoState ? Integer.MAX_VALUE : version,
                             forcesOnLoop,
                             forgetRefusal,
                             listener,

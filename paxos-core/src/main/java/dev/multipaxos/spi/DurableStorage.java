@@ -6,28 +6,32 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The acceptor's memory: one journal for all groups of a host, in order.
+ * The durable storage of a node or host: one ordered journal (write-ahead log) for all its groups, and their snapshots.
  *
- * <p>Two beats, as in {@link Transport}: {@link #append} says many things, {@link #sync} makes them last. Nobody answers for
- * a record before a {@code sync} that began after its {@code append} has returned.
+ * <p>Writing has two steps, as sending has in {@link Transport}: {@link #append} adds records, and {@link #sync} makes
+ * them durable. The node acknowledges a record only after a {@code sync} that began after its {@code append} has
+ * returned.
  *
- * <p><b>Threads.</b> {@link #foundingRecord}, {@link #open}, {@link #replay} and perhaps {@link #foundAnew} are called
- * first, once, in this order, by one thread. From then on {@link #append}, {@link #sync}, {@link #idle} and {@link
- * #trim} are called one at a time, each behind the other in memory too, by a thread that is not interrupted: always the
- * same one, or one of two where {@link #takesTwoThreads} says yes or the node's builder was told {@code forceOnLoop}.
- * {@link #read} is called by another at the same time. {@link #close} is called when all have stopped.
+ * <p><b>Threads.</b> One thread first calls {@link #foundingRecord}, {@link #open}, {@link #replay} and possibly {@link
+ * #foundAnew}, once each and in this order. After that, calls of {@link #append}, {@link #sync}, {@link #idle} and
+ * {@link #trim} never overlap, each happens-before the next, and the calling thread is not interrupted. It is always
+ * the same thread, or one of two if {@link #takesTwoThreads} returns true or the node was built with {@code
+ * forceOnLoop}. Another thread calls {@link #read} concurrently. {@link #close} is called after all these threads have
+ * stopped.
  *
- * <p><b>Errors.</b> After an exception from {@link #append}, {@link #sync}, {@link #idle} or {@link #trim} the storage is <i>failed</i>:
- * every later call of these throws the same, and nothing that was not durable before may be taken for durable. The host stops.
+ * <p><b>Errors.</b> After an exception from {@link #append}, {@link #sync}, {@link #idle} or {@link #trim} the storage
+ * has <i>failed</i>: every later call of these methods throws the same exception, and no further record may be reported
+ * as durable. The node or host stops.
  */
 public interface DurableStorage extends AutoCloseable {
 
     /**
-     * Who a directory belongs to.
+     * The identity of an opened storage.
      *
-     * @param storageId drawn at random, not 0, when the storage was formatted; a node that lost its disk is known by its new one
-     * @param bootCount how often this storage was opened, this time included: 1, 2, 3 …
-     * @param formatted true if this call has formatted an empty storage
+     * @param storageId a random number, not 0, chosen when the storage was formatted; peers recognize a lost disk by
+     *     its new id
+     * @param bootCount how often the storage has been opened, including this time
+     * @param formatted whether this call has formatted an empty storage
      */
     record Identity(long storageId, long bootCount, boolean formatted) {}
 
@@ -35,27 +39,27 @@ public interface DurableStorage extends AutoCloseable {
     @FunctionalInterface
     interface RecordVisitor {
         /**
-         * Takes one record.
+         * Receives one record.
          *
-         * @param group the group it belongs to
-         * @param kind as given to {@link DurableStorage#append}
-         * @param slotFrom as given to {@link DurableStorage#append}
-         * @param slotTo as given to {@link DurableStorage#append}
-         * @param body the head and the body that were appended, one after the other; may be kept
-         * @throws IOException if the visitor cannot make sense of it; the caller lets it through
+         * @param group the record's group
+         * @param kind the value passed to {@link DurableStorage#append}
+         * @param slotFrom the value passed to {@link DurableStorage#append}
+         * @param slotTo the value passed to {@link DurableStorage#append}
+         * @param body the head followed by the body; the visitor may retain it
+         * @throws IOException if the visitor cannot decode the record; the storage propagates it
          */
         void record(int group, int kind, long slotFrom, long slotTo, Bytes body) throws IOException;
 
         /**
-         * Hears that records are lost that were durable, and whose place in the order is here. What they were is not known, only
-         * what they can have touched. Who does not care for that does not go on: as it is, this throws.
+         * Reports that durable records are lost at this position of the journal. Their content is unknown; only the
+         * range of slots that they may have touched is known. The default implementation throws.
          *
-         * @param group the group of which records may be lost
-         * @param slotFrom the first slot that these may have touched; 0 if they touched none
+         * @param group the group whose records may be lost
+         * @param slotFrom the first slot that they may have touched; 0 if they touched none
          * @param slotTo the last slot that they may have touched; 0 if they touched none
-         * @param promisedRound the round of the ballot that the group had promised behind them
+         * @param promisedRound the round of the ballot that the group had promised after them
          * @param promisedNode the node of that ballot
-         * @throws IOException if the visitor cannot do without; the caller lets it through
+         * @throws IOException if the visitor cannot continue without the records; the storage propagates it
          */
         default void damaged(int group, long slotFrom, long slotTo, long promisedRound, int promisedNode)
                 throws IOException {
@@ -67,130 +71,134 @@ public interface DurableStorage extends AutoCloseable {
     }
 
     /**
-     * Hears that something on the disk is not what was written, before anybody has asked for it. Called on a thread of the
-     * storage, perhaps again and again while the damage is there; it must be quick, and call nothing of the storage.
+     * Receives reports of corruption that the storage finds in the background. It is called on a thread of the storage,
+     * possibly repeatedly for the same corruption. It must return quickly and must not call the storage.
      */
     interface DamageListener {
         /**
-         * A part of the journal is damaged. A snapshot of each group, and a trim that lets go of everything below a position, are the
-         * repair.
+         * Reports that a part of the journal is corrupt. The repair is a snapshot of each group, followed by a trim up
+         * to the position.
          *
-         * @param where the file and the place in it, for an operator
-         * @param upTo the journal position behind the part: while anything below it is kept, so is the damage
+         * @param where the file and offset, for an operator
+         * @param upTo the journal position after the corrupt part; the corruption remains while any data before it is
+         *     kept
          */
         void journalDamaged(String where, long upTo);
 
         /**
-         * A snapshot is damaged, or cannot be read; {@link SnapshotStore#latest} does not name it any more. The next one that is
-         * committed is the repair.
+         * Reports that a snapshot is corrupt or unreadable. {@link SnapshotStore#latest} no longer returns it, and the
+         * next committed snapshot replaces it.
          *
-         * @param id which
+         * @param id the snapshot
          */
         void snapshotDamaged(SnapshotStore.Id id);
     }
 
     /**
-     * Tells what the storage was founded with, which {@link #open} is to be given. Called before that, also while
-     * somebody else uses the storage. Changes nothing, but may make the place where it is to lie.
+     * Returns the bootstrap configuration that must be passed to {@link #open}. It is called before {@code open},
+     * possibly while another process uses the storage. It modifies nothing, but may create the storage's directory.
      *
-     * @return the founding record; empty if the storage is; null if this storage cannot tell, as unless overridden:
-     *     then a cluster that was founded with a mistake must be founded again on empty storages
-     * @throws StorageException if it cannot be read
+     * @return the founding record; empty if the storage is empty. The default is null, which means that the storage
+     *     cannot report it; a mistake in the bootstrap configuration can then be corrected only on empty storages
+     * @throws StorageException if the record cannot be read
      */
     default @Nullable Bytes foundingRecord() throws StorageException {
         return null;
     }
 
     /**
-     * Tells which node the storage belongs to. Called where {@link #foundingRecord} may be, and like that.
+     * Returns the node that the storage belongs to. It is called under the same conditions as {@link #foundingRecord}.
      *
-     * @return the node's id; 0 if the storage is empty, or if it cannot tell, as unless overridden: then a node that joins a cluster has to be
-     *     told its id at each start
-     * @throws StorageException if it cannot be read
+     * @return the node's id; 0 if the storage is empty. The default is also 0; a joining node must then be given its id
+     *     at each start
+     * @throws StorageException if the id cannot be read
      */
     default int node() throws StorageException {
         return 0;
     }
 
     /**
-     * Locks the storage for this process and finds out whose it is; an empty one is formatted for this node.
+     * Locks the storage for this process and verifies its owner. An empty storage is formatted for this node.
      *
-     * <p>Whatever this throws, an unchecked exception or an error too, it holds nothing then that it took, for {@link
-     * #close} is not called; and whoever has opened the storage before, with this very object or another, goes on and
-     * notices nothing.
+     * <p>If this method throws, including an unchecked exception or an error, it must release everything that it has
+     * acquired, because {@link #close} is not called. If the storage was already open, through this object or another,
+     * that use must continue unaffected.
      *
-     * @param node the node that opens it
-     * @param foundingRecord what the cluster was founded with, opaque, compared byte by byte
-     * @return who it is
-     * @throws StorageException if it belongs to another node or another foundation, is in use, is damaged, or is of an unknown
-     *     version; the message says what to do. Nothing was changed
+     * @param node the node that opens the storage
+     * @param foundingRecord the opaque bootstrap configuration, which is compared byte by byte
+     * @return the identity of the storage
+     * @throws StorageException if the storage belongs to another node or cluster, is in use, is corrupt, or has an
+     *     unknown version; the message gives advice, and nothing has been modified
      */
     Identity open(int node, Bytes foundingRecord) throws StorageException;
 
     /**
-     * Reads back everything that was appended and may be durable, oldest first. A torn tail is cut; everything that is
-     * visited is durable when this returns.
+     * Reads all records that may be durable, oldest first, and truncates a torn tail. All visited records are durable
+     * when the method returns.
      *
-     * @param visitor gets the records
-     * @throws StorageException if anything else is wrong; the message names the file and the offset
+     * @param visitor receives the records
+     * @throws StorageException for any other problem; the message names the file and the offset
      */
     void replay(RecordVisitor visitor) throws StorageException;
 
     /**
-     * Takes another founding record in place of the one that the storage was opened with; from the next {@link #open}
-     * on it counts. The storage id and the records stay. Called only where {@link #foundingRecord} can tell, behind
-     * {@link #replay}, and never once the storage has voted.
+     * Replaces the founding record, with effect from the next {@link #open}. The storage id and the records remain. The
+     * method is called only if {@link #foundingRecord} is supported, after {@link #replay}, and never once the storage
+     * has voted.
      *
-     * @param foundingRecord what the cluster is founded with after all
-     * @throws StorageException if it could not be made durable; a crash leaves the one or the other
+     * @param foundingRecord the corrected bootstrap configuration
+     * @throws StorageException if the record could not be made durable; a crash leaves either the old or the new one
      */
     default void foundAnew(Bytes foundingRecord) throws StorageException {
         throw new UnsupportedOperationException("a storage that tells its founding record takes another one, too");
     }
 
     /**
-     * Keeps what whoever opens this storage must be able to read, in place of what was kept before: it is asked for before anything
-     * else is read. Versions of the storage that cannot keep it refuse to open it from then on. Called rarely, as {@link #append} is. A
-     * storage that keeps none, as this does not, is opened all the same, and a node that cannot read its records finds out when it
-     * comes to them.
+     * Stores the requirements that a node must meet to open this storage, replacing the previous ones. The node reads
+     * them before any record. Versions of the storage that cannot store them must refuse to open it afterwards. The
+     * method is called rarely, under the same rules as {@link #append}. The default implementation stores nothing, so a
+     * node notices records that it cannot read only when it reaches them.
      *
-     * @param few some bytes, opaque here
-     * @throws StorageException if it could not be made durable; that is final, and a crash leaves the one or the other
+     * @param few a few opaque bytes
+     * @throws StorageException if they could not be made durable; the storage has then failed, and a crash leaves
+     *     either the old or the new bytes
      */
     default void require(Bytes few) throws StorageException {}
 
     /**
-     * {@return what {@link #require} was last given; empty if it never was, or if this storage keeps none. After {@link #open}}
+     * {@return the bytes last passed to {@link #require}; empty if there were none, or if the storage does not keep
+     * them} Called after {@link #open}.
      *
-     * @throws StorageException if it cannot be read
+     * @throws StorageException if they cannot be read
      */
     default Bytes required() throws StorageException {
         return Bytes.EMPTY;
     }
 
     /**
-     * Says whether the thread of the protocol may write here, too, while it has nothing else to do: that is quicker
-     * where few commands are under way. Unless overridden it may not, and {@link #append}, {@link #sync}, {@link #idle}
-     * and {@link #trim} are always called by the same thread.
+     * Returns whether the protocol thread may also write while it is idle, which lowers latency under light load. The
+     * default is false, so that one thread makes all calls of {@link #append}, {@link #sync}, {@link #idle} and {@link
+     * #trim}.
      *
-     * @return whether these may be called by one of two threads, never at once
+     * @return whether two threads may call these methods, never concurrently
      */
     default boolean takesTwoThreads() {
         return false;
     }
 
     /**
-     * Adds a record behind all earlier ones. Not durable yet; may be kept in memory until {@link #sync}.
+     * Appends a record after all earlier ones. The record is not durable yet, and may stay in memory until {@link
+     * #sync}.
      *
      * @param group the group, positive
-     * @param kind what kind of record it is, 1 to 255; opaque here
-     * @param slotFrom the first slot that it touches; 0 if it touches none
-     * @param slotTo the last slot that it touches; 0 if it touches none
-     * @param promisedRound the round of the group's promised ballot, this record included
+     * @param kind the opaque kind of the record, from 1 to 255
+     * @param slotFrom the first slot that the record touches; 0 if it touches none
+     * @param slotTo the last slot that the record touches; 0 if it touches none
+     * @param promisedRound the round of the group's promised ballot, including this record
      * @param promisedNode the node of that ballot
-     * @param head the first part of the record, opaque
-     * @param body the second part, opaque: the value, shared with the frames that carry it, not copied before it is written
-     * @throws StorageException if it could not be written
+     * @param head the opaque first part of the record
+     * @param body the opaque second part; it is shared with network frames and is not copied before it is written
+     * @throws StorageException if the record could not be written
      */
     void append(
             int group,
@@ -204,103 +212,107 @@ public interface DurableStorage extends AutoCloseable {
             throws StorageException;
 
     /**
-     * Makes everything appended so far durable, in one write and one force; returns when it is.
+     * Makes all appended records durable, with one write and one fsync, and then returns.
      *
-     * @throws StorageException if that failed; it is final
+     * @throws StorageException if that failed; the storage has then failed permanently
      */
     void sync() throws StorageException;
 
     /**
-     * Called when nothing was appended for about 50 ms: the moment to leave a mark behind the last batch, so that damage to
-     * it can be told from a torn tail. And called about once a second as long as nothing is: the moment to find out whether
-     * there is room again. Cheap when there is nothing to do.
+     * Performs maintenance while no record is appended. The first call comes after about 50 ms, so that the storage can
+     * write a mark after the last batch, which distinguishes corruption of that batch from a torn tail. Further calls
+     * come about once a second, so that it can check for free space. The method must be cheap when there is no work.
      *
-     * @throws StorageException if that failed; it is final
+     * @throws StorageException if that failed; the storage has then failed permanently
      */
     void idle() throws StorageException;
 
-    /** {@return the logical end of the durable journal, in bytes: never falls, not by trimming or copying either} */
+    /**
+     * {@return the logical end of the durable journal, in bytes} It never decreases, even after trimming or copying.
+     */
     long durablePosition();
 
     /**
-     * Reads durable records that touch given slots, oldest first; of a slot it visits every record that is stored, at least the
-     * latest. What is damaged it reports at its place, with the slots that may be missing there; the ballot is 0 then.
+     * Reads the durable records that touch a range of slots, oldest first. For each slot it visits at least the latest
+     * record. Corruption is reported at its position, with the slots that may be missing and a ballot of 0.
      *
      * @param group the group
-     * @param slotFrom the first slot wanted
-     * @param slotTo the last slot wanted
-     * @param maxBytes stop soon after this many bytes of records whose slots are wanted; at least one slot is read whole
-     * @param visitor gets the records
-     * @return the last slot of which everything was visited; less than {@code slotFrom} if nothing was found
-     * @throws StorageException if it cannot be read
+     * @param slotFrom the first requested slot
+     * @param slotTo the last requested slot
+     * @param maxBytes the method stops soon after this many bytes of requested records, but reads at least one complete
+     *     slot
+     * @param visitor receives the records
+     * @return the last slot whose records were all visited; less than {@code slotFrom} if none was found
+     * @throws StorageException if the journal cannot be read
      */
     long read(int group, long slotFrom, long slotTo, long maxBytes, RecordVisitor visitor) throws StorageException;
 
     /**
-     * Lets go of what is obsolete: records of a group that touch slots up to {@code upTo} only, and those that touch none and lie
-     * below {@code restatedFrom}. Whole segments go, in the background; the last {@code keepBytes} of the journal stay in any
-     * case. What was appended, and what {@link #trimmedUpTo} then says, is durable before anything is gone. Called as {@link #append}
-     * is; it waits for a small file to be written, not for the deleting.
+     * Deletes a group's obsolete records: those that touch only slots up to {@code upTo}, and those that touch no slot
+     * and lie before {@code restatedFrom}. Whole segments are deleted in the background, and the last {@code keepBytes}
+     * of the journal are always kept. All appended records, and the new value of {@link #trimmedUpTo}, are durable
+     * before anything is deleted. The method is called under the same rules as {@link #append}. It waits for one small
+     * file to be written, not for the deletion.
      *
      * @param group the group
-     * @param upTo a slot up to which something durable stands for the log: a snapshot, or the state machine's own store. Lower
-     *     than before means as before
-     * @param restatedFrom a durable position, behind which everything was said again that was said of the group before and touches no slot
-     * @param keepBytes how much of the journal stays at least, for members that lag; of several groups the largest counts, of each
-     *     what it said last in this life
-     * @throws StorageException if that failed; it is final. A file that cannot be deleted is no failure: the next start tries again
-     * @throws IllegalArgumentException if a number is negative, or {@code restatedFrom} not durable
+     * @param upTo the last slot that a durable snapshot, or the state machine's own store, covers. A value lower than
+     *     the previous one counts as the previous one
+     * @param restatedFrom a durable position after which the group's records that touch no slot have been appended
+     *     again
+     * @param keepBytes the minimum size of the journal that is kept for lagging members; with several groups, the
+     *     largest of their latest values since {@link #open} applies
+     * @throws StorageException if that failed; the storage has then failed permanently. A file that cannot be deleted
+     *     is not a failure, and the next start retries it
+     * @throws IllegalArgumentException if a number is negative, or {@code restatedFrom} is not durable
      */
     void trim(int group, long upTo, long restatedFrom, long keepBytes) throws StorageException;
 
     /**
-     * What is obsolete of one group among many.
+     * The obsolete records of one group among many.
      *
      * @param group the group, positive
-     * @param upTo as in {@link DurableStorage#trim}; {@link #GONE} if the group has left for good
+     * @param upTo as in {@link DurableStorage#trim}; {@link #GONE} if the group has left permanently
      * @param restatedFrom as in {@link DurableStorage#trim}
-     * @param copiedFrom a durable position behind which all was said again that is needed of the group, slots too; 0 if
-     *     there is none. It need not be remembered beyond this life
+     * @param copiedFrom a durable position after which all records that the group needs, including its slots, have been
+     *     appended again; 0 if there is none. It need not survive a restart
      */
     record GroupTrim(int group, long upTo, long restatedFrom, long copiedFrom) {
 
         /**
-         * In place of a slot: {@link DurableStorage#trimmedUpTo} says so as long as any record of the group is left.
+         * The value of {@code upTo} for a group that has left. {@link DurableStorage#trimmedUpTo} returns it while any
+         * record of the group remains.
          */
         public static final long GONE = Long.MAX_VALUE;
     }
 
-    /**
-     * {@return whether {@link #trimGroups} is implemented, which a {@code PaxosHost} needs; unless overridden it is
-     * not}
-     */
+    /** {@return whether {@link #trimGroups} is implemented, as a {@code PaxosHost} requires; false by default} */
     default boolean trimsGroups() {
         return false;
     }
 
     /**
-     * Does what {@link #trim} does for many groups, at the price of one.
+     * Trims many groups like {@link #trim}, at the cost of one call.
      *
-     * @param trims what is obsolete of each
-     * @param keepBytes how much of the journal stays at least, in place of what any group has said before
-     * @throws StorageException if that failed; it is final
-     * @throws IllegalArgumentException if a number is negative, or a position not durable
+     * @param trims the obsolete records of each group
+     * @param keepBytes the minimum size of the journal that is kept; it replaces the earlier values of all groups
+     * @throws StorageException if that failed; the storage has then failed permanently
+     * @throws IllegalArgumentException if a number is negative, or a position is not durable
      */
     default void trimGroups(List<GroupTrim> trims, long keepBytes) throws StorageException {
         throw new UnsupportedOperationException(this + " does not implement DurableStorage.trimGroups");
     }
 
     /**
-     * {@return the highest {@code upTo} of the group that {@link #trim} was called with, 0 if none: the log alone does not say any
-     * more what was up to there. After {@link #open}}
+     * {@return the highest {@code upTo} that was passed to {@link #trim} for the group; 0 if there was none} The
+     * journal may be incomplete up to that slot. Called after {@link #open}.
      *
      * @param group the group
      */
     long trimmedUpTo(int group);
 
     /**
-     * {@return how much room there was when it last looked: at {@link #replay}, before it needed more, and at {@link #idle}.
-     * Costs nothing; any thread, after {@link #replay}}
+     * {@return the free space at the last check} The storage checks in {@link #replay}, in {@link #idle}, and before it
+     * allocates space. This method is cheap, and any thread may call it after {@link #replay}.
      */
     default DiskSpace space() {
         return DiskSpace.PLENTY;
@@ -316,8 +328,9 @@ public interface DurableStorage extends AutoCloseable {
     }
 
     /**
-     * {@return whether {@link #replay} read the end of the journal from where it is kept, past every cache that may still hold what a
-     * failed write has lost. If not, the node says so in its status. Costs nothing; any thread, after {@link #replay}}
+     * {@return whether {@link #replay} read the end of the journal with direct I/O} A cache may still hold data that a
+     * failed write has lost, so the node reports false in its status. This method is cheap, and any thread may call it
+     * after {@link #replay}.
      */
     default boolean readsPastCache() {
         return true;
@@ -361,18 +374,20 @@ public interface DurableStorage extends AutoCloseable {
      */
     default void reencryptSnapshots() throws StorageException {}
 
-    /** {@return where snapshots are kept. After {@link #open}} */
+    /** {@return the store for snapshots} Called after {@link #open}. */
     SnapshotStore snapshots();
 
     /**
-     * Says who wants to hear of damage at rest. Called before {@link #replay}, by the same thread. A storage that does not look for
-     * any, as this does not, has nothing to say.
+     * Registers the listener for corruption of stored data. It is called before {@link #replay}, on the same thread.
+     * The default implementation ignores the listener.
      *
-     * @param listener hears of it
+     * @param listener receives the reports
      */
     default void watch(DamageListener listener) {}
 
-    /** Releases the storage. Does not sync. Afterwards nothing is taken or read any more; called again, it does nothing. */
+    /**
+     * Releases the storage without an fsync. No write or read is accepted afterwards, and a second call has no effect.
+     */
     @Override
     void close();
 }

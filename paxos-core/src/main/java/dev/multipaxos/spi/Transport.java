@@ -5,121 +5,126 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Carries frames between the nodes of a cluster, and between them and clients. A frame arrives whole, unchanged and once, or not
- * at all; between two nodes frames may be lost, but while a connection lasts they keep their order.
+ * Carries frames between the nodes of a cluster, and between nodes and clients. A frame is delivered complete,
+ * unchanged and at most once. Frames may be lost, but those on one connection keep their order.
  *
- * <p>Two beats, as in {@link DurableStorage}: {@link #send} says many things, {@link #flush} pushes them once.
+ * <p>Sending has two steps, as writing has in {@link DurableStorage}: {@link #send} queues frames, and {@link #flush}
+ * sends all queued frames.
  *
- * <p>The greeting is opaque here: the first frame in each direction of a connection is a <i>hello</i>, made and judged by the
- * {@link Receiver}. The transport sees to its deadline, and lets nothing else through before both sides were admitted.
+ * <p>The handshake is opaque to the transport. The first frame in each direction is a <i>hello</i>, which the {@link
+ * Receiver} creates and validates. The transport enforces the handshake timeout, and delivers no other frame until both
+ * sides are admitted.
  *
- * <p>What is large and can wait, parts of snapshots, goes as <i>bulk</i>: on a connection of its own, or in some other way that
- * lets other frames to the same node pass it, and with a queue of its own. Bulk frames keep their order among themselves.
+ * <p>Large frames that can wait, such as parts of snapshots, are sent as <i>bulk</i>. They have their own queue and
+ * must not delay other frames to the same node, for example because they use a separate connection. Bulk frames keep
+ * their order among themselves.
  *
- * <p><b>Threads.</b> {@link #send}, {@link #sendToClient} and {@link #flush} are called by one thread, {@link #sendBulk} by one
- * that may be another; none of them blocks. A frame that finds a queue full is dropped (to a node) or closes the connection (to a
- * client). The receiver is called by the transport's own threads, one at a time for each connection, and never blocks.
+ * <p><b>Threads.</b> One thread calls {@link #send}, {@link #sendToClient} and {@link #flush}, and one thread, possibly
+ * another, calls {@link #sendBulk}. None of these methods blocks. If a queue is full, a frame to a node is dropped, and
+ * the connection to a client is closed. The transport's threads call the receiver, one at a time for each connection;
+ * the receiver never blocks.
  */
 public interface Transport extends AutoCloseable {
 
-    /** The node behind the transport. */
+    /** The node's callbacks for connections and frames. */
     interface Receiver {
         /**
-         * Makes the first frame of a connection.
+         * Creates the first frame of a connection.
          *
-         * @param node the node that is dialled, or 0 in answer to someone who dialled us
-         * @return the greeting
+         * @param node the peer of an outbound connection, or 0 for an inbound connection
+         * @return the hello
          */
         Bytes hello(int node);
 
         /**
-         * Judges the other side's first frame.
+         * Validates the first frame of the other side.
          *
-         * @param dialled the node that was dialled, or 0 if the other side dialled
-         * @param remote where it comes from, for messages to people
-         * @param hello its greeting
-         * @return whether it may stay
+         * @param dialled the peer of an outbound connection, or 0 for an inbound connection
+         * @param remote the remote address, for messages
+         * @param hello the other side's hello
+         * @return whether the connection is admitted
          */
         Verdict onHello(int dialled, String remote, Bytes hello);
 
         /**
-         * A frame from a node that was admitted.
+         * Receives a frame from an admitted node.
          *
-         * @param node the node
-         * @param frame the head and the body that were sent, one after the other; may be kept
+         * @param node the sender
+         * @param frame the head followed by the body; the receiver may retain it
          */
         void onPeer(int node, Bytes frame);
 
         /**
-         * A frame from a node that was admitted, sent as bulk. It may come at the same time as {@link #onPeer} of that node.
+         * Receives a bulk frame from an admitted node. The call may be concurrent with {@link #onPeer} for the same
+         * node.
          *
-         * @param node the node
-         * @param frame the head and the body that were sent, one after the other; may be kept
+         * @param node the sender
+         * @param frame the head followed by the body; the receiver may retain it
          */
         void onBulk(int node, Bytes frame);
 
         /**
-         * A frame from a client that was admitted.
+         * Receives a frame from an admitted client.
          *
-         * @param connection names the connection, never 0, never used again
-         * @param frame the frame; may be kept
+         * @param connection the id of the connection, which is never 0 and never reused
+         * @param frame the frame; the receiver may retain it
          */
         void onClient(long connection, Bytes frame);
 
         /**
-         * A frame from a client that was admitted, and of whom the transport knows who it is or what it may do. A
-         * transport that knows neither calls the method above, and its clients may do everything.
+         * Receives a frame from an admitted client whose identity or permissions the transport knows. A transport that
+         * knows neither calls {@link #onClient(long, Bytes)}, and its clients have all permissions.
          *
-         * <p>Unless overridden it calls the method above.
+         * <p>The default implementation calls {@link #onClient(long, Bytes)}.
          *
-         * @param connection names the connection, never 0, never used again
-         * @param caller the client, the same with each frame of a connection
-         * @param frame the frame; may be kept
+         * @param connection the id of the connection, which is never 0 and never reused
+         * @param caller the client; it is the same for all frames of a connection
+         * @param frame the frame; the receiver may retain it
          */
         default void onClient(long connection, Caller caller, Bytes frame) {
             onClient(connection, frame);
         }
 
-        /** The frames that were there to be read have been handed over; more may follow. Called once a burst. */
+        /** Reports that all frames that were ready to be read have been delivered. More may follow later. */
         void onBurstEnd();
 
         /**
-         * A client's connection is closed.
+         * Reports that a client's connection has closed.
          *
-         * @param connection the connection
+         * @param connection the id of the connection
          */
         void onClientClosed(long connection);
 
         /**
-         * A node can now be reached.
+         * Reports that a node has become reachable.
          *
-         * @param node the node
+         * @param node the id of the node
          */
         void onPeerConnected(int node);
 
         /**
-         * A node cannot be reached any more; the transport dials again by itself.
+         * Reports that a node is no longer reachable. The transport reconnects automatically.
          *
-         * @param node the node
+         * @param node the id of the node
          */
         void onPeerDisconnected(int node);
     }
 
     /**
-     * Whether a connection may stay.
+     * The result of validating a hello.
      *
-     * @param node the node at the other side; 0 for a client
-     * @param refusal null if it may stay; else why not, for people: it is logged here, and sent to the other side before the
-     *     connection is closed, so that it is logged there too
-     * @param answer of a refusal: what the other side's {@link Receiver#onHello} is to judge in place of a greeting; empty if the
-     *     text says all. It is delivered if the other side dialled
+     * @param node the node on the other side; 0 for a client
+     * @param refusal null if the connection is admitted. Otherwise a human-readable reason, which is logged, and sent
+     *     to the other side for its log before the connection is closed
+     * @param answer for a refusal, a frame that the other side's {@link Receiver#onHello} receives in place of a hello;
+     *     empty if the reason suffices. It is delivered only if the other side opened the connection
      */
     record Verdict(int node, @Nullable String refusal, Bytes answer) {
 
         /**
-         * Lets a node in.
+         * Admits a node.
          *
-         * @param node the node
+         * @param node the id of the node
          * @return the verdict
          */
         public static Verdict peer(int node) {
@@ -127,7 +132,7 @@ public interface Transport extends AutoCloseable {
         }
 
         /**
-         * Lets a client in.
+         * Admits a client.
          *
          * @return the verdict
          */
@@ -136,9 +141,9 @@ public interface Transport extends AutoCloseable {
         }
 
         /**
-         * Refuses.
+         * Refuses the connection.
          *
-         * @param why for people, what is wrong and what to do
+         * @param why a human-readable cause, with advice
          * @return the verdict
          */
         public static Verdict refused(String why) {
@@ -146,10 +151,10 @@ public interface Transport extends AutoCloseable {
         }
 
         /**
-         * Adds what the other side is to judge.
+         * Adds a frame for the other side's receiver to a refusal.
          *
-         * @param hello in place of a greeting
-         * @return the same verdict with it
+         * @param hello the frame that is sent in place of a hello
+         * @return a copy of this verdict with the frame
          */
         public Verdict withAnswer(Bytes hello) {
             return new Verdict(node, refusal, hello);
@@ -157,86 +162,84 @@ public interface Transport extends AutoCloseable {
     }
 
     /**
-     * Finds out whether this transport can run in this process. Called before the node touches its storage, so that a library that
-     * is missing, or has another version, leaves nothing behind. Does nothing unless overridden.
+     * Checks that this transport can run in this process. The node calls it before it touches its storage, so that a
+     * missing or incompatible library leaves no files. The default implementation does nothing.
      *
-     * @throws IOException if it cannot; the message names what is missing, and what to do
+     * @throws IOException if the transport cannot run; the message names what is missing, and gives advice
      */
     default void check() throws IOException {}
 
     /**
-     * Binds and listens. Nothing is dialled yet.
+     * Binds the port and starts listening. No outbound connection is opened yet.
      *
-     * <p>Whatever this throws, an unchecked exception or an error too, it holds nothing then that it took, for {@link
-     * #close} is not called; and whoever has started the transport before goes on and notices nothing.
+     * <p>If this method throws, including an unchecked exception or an error, it must release everything that it has
+     * acquired, because {@link #close} is not called. If the transport was already started, that use must continue
+     * unaffected.
      *
-     * @param bind where to listen, {@code host:port}; port 0 for any free one
-     * @param frameBytesMax the largest frame that is sent or accepted, checked before anything is allocated
-     * @param receiver gets what arrives
-     * @return the port that is listened on
+     * @param bind the {@code host:port} to listen on; port 0 selects any free port
+     * @param frameBytesMax the size of the largest frame that is sent or accepted; it is checked before any allocation
+     * @param receiver receives connections and frames
+     * @return the bound port
      * @throws IOException if the address cannot be bound; the message names it
      */
     int start(String bind, int frameBytesMax, Receiver receiver) throws IOException;
 
     /**
-     * Keeps a connection to a node from now on: dials, and dials again with back-off when it is lost. The name is resolved
-     * at every dial.
+     * Connects to a node, and reconnects with back-off whenever the connection is lost. The name is resolved at every
+     * attempt.
      *
-     * <p>Called again with another address, the node is dialled there from now on, and a connection to the old address
-     * is closed. A transport that finds nodes by their numbers may ignore addresses.
+     * <p>A later call with another address closes the connection to the old address and uses the new one. A transport
+     * that locates nodes by id may ignore addresses.
      *
-     * @param node the node
+     * @param node the id of the node
      * @param address {@code host:port}
      */
     void connect(int node, String address);
 
     /**
-     * Ends what {@link #connect} began: the node is not dialled any more, and what is queued for it is dropped. If it
-     * was connected, {@link Receiver#onPeerDisconnected} follows, on a thread of the transport. The connections that
-     * the node itself has dialled stay as long as it wishes, so it may still be heard. After another {@code connect}
-     * everything begins anew. Nothing happens if the node was not dialled.
+     * Reverses {@link #connect}: stops connecting to the node, and drops the frames that are queued for it. If the node
+     * was connected, {@link Receiver#onPeerDisconnected} follows on a thread of the transport. Inbound connections from
+     * the node stay open, so its frames may still arrive. A later {@code connect} starts from scratch. The call has no
+     * effect if {@code connect} was not called for the node.
      *
-     * <p>Does nothing unless overridden: the node is dialled on, and refuses or does not answer.
+     * <p>The default implementation does nothing, so the transport keeps connecting to the node.
      *
-     * @param node the node
+     * @param node the id of the node
      */
     default void disconnect(int node) {}
 
-    /**
-     * What becomes of a question. Exactly one of the two methods is called, once. It throws nothing, and never blocks.
-     */
+    /** Receives the outcome of {@link Transport#ask}. Exactly one method is called, once. Neither throws nor blocks. */
     interface Answer {
         /**
-         * The other side has answered.
+         * Receives the response.
          *
-         * @param frame the first frame that came back, the head and the body that were sent, one after the other; may
-         *     be kept
+         * @param frame the first frame from the other side, the head followed by the body; it may be retained
          */
         void answered(Bytes frame);
 
         /**
-         * There is no answer. Whether the question has arrived is not known.
+         * Reports that there is no response. The request may or may not have arrived.
          *
-         * @param why for people: whom it concerns, and what went wrong; a refusal of the other side with its text
+         * @param why a human-readable message with the address and the cause, including the text of a refusal
          */
         void failed(String why);
     }
 
     /**
-     * Asks somebody of whom only the address is known, as a client does: dials, greets, sends one frame, hands over the
-     * first frame that comes back, and closes the connection. Returns at once. The answer, or the failure, comes on a
-     * thread of the transport, within a time that the transport states; a transport that is closed meanwhile calls
-     * {@link Answer#failed} before {@link #close} returns. Nothing is tried twice. Called after {@link #start} only.
+     * Sends one request to an address, as a client does: connects, performs the handshake, sends one frame, delivers
+     * the first response frame, and closes the connection. The method returns immediately and does not retry. The
+     * response or failure is delivered on a thread of the transport, within a timeout that the transport documents. A
+     * transport that is closed meanwhile calls {@link Answer#failed} before {@link #close} returns. Called only after
+     * {@link #start}.
      *
-     * <p>Unless overridden it calls {@link Answer#failed} at once, on the caller's thread, and says that this transport
-     * cannot ask.
+     * <p>The default implementation calls {@link Answer#failed} immediately, on the caller's thread.
      *
      * @param address {@code host:port}
-     * @param hello the greeting of a client, which the other side's {@link Receiver#onHello} judges. Its own greeting
-     *     is not judged
-     * @param question the frame, head and body, no larger than the largest one
-     * @param answer is told what comes of it. It is told nothing if this method throws, which it does for a caller's
-     *     mistake: an address that makes no sense, a question that is too large, a transport that is not running
+     * @param hello a client's hello for the other side's {@link Receiver#onHello}; the hello that comes back is not
+     *     validated
+     * @param question the request, head and body, no larger than the largest frame
+     * @param answer receives the outcome. It is not called if this method throws, which it does for an invalid address,
+     *     an oversized request, or a transport that is not running
      */
     default void ask(String address, Bytes hello, Bytes question, Answer answer) {
         answer.failed(address + " was not asked: " + getClass().getName()
@@ -244,25 +247,25 @@ public interface Transport extends AutoCloseable {
     }
 
     /**
-     * Queues a frame for a node. A short frame may overtake a long one; frames of one sort arrive in the order in which they were
-     * sent, if they arrive.
+     * Queues a frame for a node. A short frame may overtake a long one; otherwise frames arrive in the order in which
+     * they were sent.
      *
-     * @param node the node
-     * @param head the first part
-     * @param body the second part, shared with other frames and the journal
-     * @return false if the frame was dropped: not connected, or the queue is full
+     * @param node the id of the node
+     * @param head the first part of the frame
+     * @param body the second part, which is shared with other frames and the journal
+     * @return false if the frame was dropped, because the node is not connected or the queue is full
      */
     boolean send(int node, Bytes head, Bytes body);
 
     /**
-     * Sends a frame that is large and can wait to a node; no {@link #flush} is needed. Ordinary frames to the node do not wait for
-     * it. What it needs is made when it is first used after a while, so that the first frames may be refused though the node can be
-     * reached; of its coming and going the receiver is told nothing.
+     * Sends a bulk frame to a node, without a {@link #flush}. Ordinary frames to the node do not wait for it. The bulk
+     * channel is opened on demand, so the first frames may be refused although the node is reachable. The receiver is
+     * not notified when that channel opens or closes.
      *
-     * @param node the node
-     * @param head the first part
-     * @param body the second part, not changed afterwards
-     * @return false if the frame was not taken: not connected, or not yet, or as many wait as may. Try again a little later
+     * @param node the id of the node
+     * @param head the first part of the frame
+     * @param body the second part, which is not modified afterwards
+     * @return false if the channel is not connected or its queue is full; the caller should retry shortly
      */
     boolean sendBulk(int node, Bytes head, Bytes body);
 
@@ -277,44 +280,44 @@ public interface Transport extends AutoCloseable {
     boolean sendToClient(long connection, Bytes head, Bytes body);
 
     /**
-     * Closes a client's connection, after what was queued for it.
+     * Closes a client's connection after its queued frames have been sent.
      *
-     * @param connection the connection
+     * @param connection the id of the connection
      */
     void closeClient(long connection);
 
-    /** Pushes everything that was queued. */
+    /** Sends all queued frames. */
     void flush();
 
-    /** A thread of the transport's. Thread-safe. */
+    /** An executor for one thread of the transport. Thread-safe. */
     interface Host {
         /**
-         * Has a task run on the thread, after those that it was given before; soon, and in between what the thread has to do for
-         * connections. Nothing happens when the transport is closed.
+         * Runs a task on the thread soon, after the tasks submitted earlier and interleaved with I/O. The call has no
+         * effect if the transport is closed.
          *
-         * @param task the task, which throws nothing
+         * @param task the task, which must not throw
          */
         void execute(Runnable task);
 
         /**
-         * Has a task run over and over, until the transport is closed.
+         * Runs a task periodically until the transport is closed.
          *
-         * @param task the task, which throws nothing
-         * @param everyNanos the time from one run to the next, in nanoseconds
-         * @return ends that
+         * @param task the task, which must not throw
+         * @param everyNanos the interval between runs, in nanoseconds
+         * @return an action that cancels the task
          */
         Runnable repeat(Runnable task, long everyNanos);
 
-        /** {@return whether the transport is closed, and no task will run any more} */
+        /** {@return whether the transport is closed, so that no further task will run} */
         boolean isOver();
     }
 
     /**
-     * A thread of the transport's own on which the node may work, between what arrives there and what leaves there, so that
-     * neither is handed to another thread. Asked for once, after {@link #start}. What the node does on it is short and never blocks.
-     * {@link #close} comes after the last of it, and from another thread.
+     * Offers an I/O thread of the transport for the node's event loop, which saves thread switches between receiving
+     * and sending. The node calls this method once, after {@link #start}. Its work on the thread is short and never
+     * blocks. Another thread calls {@link #close} after the last of that work.
      *
-     * @return the thread; null if the node is to have one of its own
+     * @return the thread; null if the node should use its own
      */
     default @Nullable Host host() {
         return null;

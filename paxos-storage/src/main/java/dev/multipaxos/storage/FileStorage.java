@@ -24,43 +24,49 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The acceptor's memory in a directory of a local disk: one journal for all groups, in segments, with a chained CRC-32C.
+ * A {@link DurableStorage} in a directory on a local disk. One journal (write-ahead log) serves all groups; it consists
+ * of segment files with a chained CRC-32C.
  *
- * <p>The directory is made if it does not exist and formatted if it is empty. One storage uses it at a time. Its format is in
- * {@code docs/internals/storage.md}, and what to do about each error in {@code docs/guide/errors.md}.
+ * <p>The directory is created if it does not exist, and formatted if it is empty. Only one storage can use it at a
+ * time. {@code docs/internals/storage.md} describes the format, and {@code docs/guide/errors.md} the errors.
  *
- * <p><b>Threads.</b> As {@link DurableStorage} says. The thread that appends must not be interrupted: an interrupt closes the
- * file under it, and the storage has failed. The thread that reads may be. Three more end with {@link #close}: {@code paxos-storage-spare}, which
- * makes segments in advance, {@code paxos-storage-remove}, which deletes those that were trimmed, and snapshots that were replaced, and
- * {@code paxos-storage-scrub}, which looks for damage.
+ * <p><b>Threads.</b> The rules of {@link DurableStorage} apply. The appending thread must not be interrupted, because
+ * an interrupt closes the file and fails the storage; the reading thread may be. Three background threads end with
+ * {@link #close}: {@code paxos-storage-spare} preallocates segments, {@code paxos-storage-remove} deletes trimmed
+ * segments and replaced snapshots, and {@code paxos-storage-scrub} searches for corruption.
  *
- * <p><b>Errors.</b> A write or a force that fails is final: every later call throws the same exception, and nothing is tried
- * again, since a force that succeeds after one that failed says nothing about the bytes in between. Restart the process.
+ * <p><b>Errors.</b> A failed write or fsync is permanent, and every later call throws the same exception. There is no
+ * retry, because a successful fsync after a failed one does not prove that the earlier data is durable. Restart the
+ * process.
  */
 public final class FileStorage implements DurableStorage {
-    /** The size of a segment unless told otherwise: 64 MiB. */
+    /** The default size of a segment, 64 MiB. */
     public static final int SEGMENT_BYTES_DEFAULT = 64 * 1024 * 1024;
 
-    /** The smallest segment, 16 KiB: half of it is its header. */
+    /** The smallest size of a segment, 16 KiB, of which the header takes half. */
     public static final int SEGMENT_BYTES_MIN = 16 * 1024;
 
     /** The largest segment, 1 GiB. */
     public static final int SEGMENT_BYTES_MAX = 1024 * 1024 * 1024;
 
-    /** The largest record, head and body, 512 MiB; one that is larger than a segment gets a segment of its own size. */
+    /**
+     * The largest size of a record's head and body, 512 MiB. A record that exceeds the segment size gets a segment of
+     * its own.
+     */
     public static final int RECORD_BYTES_MAX = 512 * 1024 * 1024;
 
     private static final Logger LOG = LoggerFactory.getLogger(FileStorage.class);
     private static final String LOCK = "LOCK";
 
     private final Disk disk;
-    private final @Nullable Executor background; // null: threads of our own
+    private final @Nullable Executor background; // null if the storage starts its own threads
     private final LongSupplier random;
     private final Options options;
     private final SpaceGauge gauge;
 
     private SlotIndex index = new SlotIndex();
-    private volatile @Nullable Closeable lock; // another thread may try to open what is in use
+    // volatile, because another thread may try to open the storage while it is in use
+    private volatile @Nullable Closeable lock;
     private final List<BackgroundThread> ownThreads = new ArrayList<>();
     private @Nullable StorageDirectory directory;
     private @Nullable Remover remover;
@@ -72,8 +78,8 @@ public final class FileStorage implements DurableStorage {
     private @Nullable Trimmer trimmer;
     private @Nullable Scrubber scrubber;
     private @Nullable DamageListener listener;
-    private @Nullable StorageException failure; // of the storage thread
-    private volatile boolean pastCache; // the replay's word, for any thread
+    private @Nullable StorageException failure; // owned by the storage thread
+    private volatile boolean pastCache; // set by the replay, read by any thread
 
     private FileStorage(Disk disk, @Nullable Executor background, LongSupplier random, Options options) {
         this.disk = disk;
@@ -84,10 +90,10 @@ public final class FileStorage implements DurableStorage {
     }
 
     /**
-     * Stands for a directory; touches nothing before {@link #open}.
+     * Creates a storage for a directory. The disk is not accessed before {@link #open}.
      *
-     * @param directory the directory; made if it does not exist. On a local disk: a network file system may break the lock
-     *     and the promises of a force
+     * @param directory the directory, which is created if it does not exist. It must be on a local disk, because a
+     *     network file system may break the lock and the guarantees of fsync
      * @return the storage
      */
     public static FileStorage at(Path directory) {
@@ -95,13 +101,13 @@ public final class FileStorage implements DurableStorage {
     }
 
     /**
-     * Stands for a directory whose journal and snapshots are encrypted. What is there already stays as it is: each file says for itself
-     * whether it is encrypted, and with which key. {@code docs/guide/encryption.md} says what remains readable, and how keys are
-     * changed.
+     * Creates a storage that encrypts its journal and snapshots. Existing files are not rewritten; each file records
+     * whether it is encrypted, and with which key. {@code docs/guide/encryption.md} describes what stays unencrypted,
+     * and key rotation.
      *
      * @param directory as in {@link #at(Path)}
-     * @param keys have the keys of the files that are there, and the one for new files. {@link #open} refuses if one is missing or is
-     *     another than that with which a file was written, and changes nothing
+     * @param keys the keys of the existing files, and the key for new files. If a key is missing or differs from the
+     *     one that a file was written with, {@link #open} fails without modifying anything
      * @return the storage
      */
     public static FileStorage at(Path directory, StorageKeys keys) {
@@ -127,94 +133,97 @@ public final class FileStorage implements DurableStorage {
     }
 
     /**
-     * Stands for a disk of another kind; for simulators. It scrubs only when {@link #scrubStep} is called.
+     * Creates a storage on a custom disk, for simulators. It scrubs only when {@link #scrubStep} is called.
      *
      * @param disk the disk
-     * @param background runs what need not be waited for; may run it at once
-     * @param random draws the ids of storages and segments
+     * @param background runs background tasks, possibly on the calling thread
+     * @param random generates the ids of storages and segments
      * @return the storage
      */
-    @SuppressWarnings("exports") // the seam is open to the testkit only
+    @SuppressWarnings("exports") // the disk interface is exported only to the test kit
     public static FileStorage on(Disk disk, Executor background, LongSupplier random) {
         return new FileStorage(disk, background, random, Options.DEFAULT.withScrubbing(Scrubber.Schedule.NEVER));
     }
 
     /**
-     * Looks through a directory and changes nothing; for tools.
+     * Reads a directory without modifying it, for tools.
      *
      * @param disk the directory
-     * @param visitor is told what is in it
-     * @return false if it is not the directory of a storage; then nothing was told
-     * @throws IOException if it cannot be read
+     * @param visitor receives the content
+     * @return false if the directory is not a storage; the visitor is then not called
+     * @throws IOException if the directory cannot be read
      */
-    @SuppressWarnings("exports") // the seam is open to the testkit only
+    @SuppressWarnings("exports") // the disk interface is exported only to the test kit
     public static boolean inspect(Disk disk, DirectoryVisitor visitor) throws IOException {
         return new Inspection(disk, Keyring.NONE, visitor).run();
     }
 
     /**
-     * Does the same with keys: records whose key is among them are told as they were appended.
+     * Reads a directory without modifying it, and decrypts the records whose key is available.
      *
      * @param disk the directory
-     * @param keys have some keys of the files that are there
-     * @param visitor is told what is in it
-     * @return false if it is not the directory of a storage; then nothing was told
-     * @throws IOException if it, or the keys, cannot be read
+     * @param keys the keys of some or all files
+     * @param visitor receives the content
+     * @return false if the directory is not a storage; the visitor is then not called
+     * @throws IOException if the directory or the keys cannot be read
      */
-    @SuppressWarnings("exports") // the seam is open to the testkit only
+    @SuppressWarnings("exports") // the disk interface is exported only to the test kit
     public static boolean inspect(Disk disk, StorageKeys keys, DirectoryVisitor visitor) throws IOException {
         return new Inspection(disk, new Keyring(keys, disk.describe(""), Runnable::run), visitor).run();
     }
 
     /**
-     * Says whether a node uses a directory; for tools.
+     * Checks whether a node uses a directory, for tools.
      *
      * @param disk the directory
-     * @return whether it is locked
-     * @throws IOException if that cannot be found out
+     * @return whether the directory is locked
+     * @throws IOException if the lock cannot be checked
      */
-    @SuppressWarnings("exports") // the seam is open to the testkit only
+    @SuppressWarnings("exports") // the disk interface is exported only to the test kit
     public static boolean isInUse(Disk disk) throws IOException {
         return disk.isLocked(LOCK);
     }
 
     /**
-     * Sets the size of new segments, the files of the journal; 64 MiB unless told otherwise. The volume must have room for six. Larger: a new
-     * one is begun less often. Smaller: less space is set aside, which is up to four segments. Segments that exist keep their size.
+     * Sets the size of new journal segments. The default is 64 MiB. The volume must have space for six segments. Larger
+     * segments are started less often, and smaller ones reserve less space, which is up to four segments. Existing
+     * segments keep their size.
      *
-     * @param segmentBytes the size in bytes, a multiple of 4,096 from {@link #SEGMENT_BYTES_MIN} to {@link #SEGMENT_BYTES_MAX}
-     * @return a storage with this size, not opened
-     * @throws IllegalArgumentException if it is not such a number
+     * @param segmentBytes the size in bytes, a multiple of 4,096 from {@link #SEGMENT_BYTES_MIN} to {@link
+     *     #SEGMENT_BYTES_MAX}
+     * @return an unopened storage with this setting
+     * @throws IllegalArgumentException if the size is invalid
      */
     public FileStorage withSegmentBytes(int segmentBytes) {
         return new FileStorage(disk, background, random, options.withSegmentBytes(segmentBytes));
     }
 
     /**
-     * Sets how often segments that were left, and snapshots, are read again to find out whether they are still what was written.
-     * What is found is logged, with the file and the place, and told to who {@link #watch}es. Faster and more often finds
-     * it sooner, and takes more from the disk. Unless told otherwise it is 4 MiB a second, once a day.
+     * Sets how fast and how often closed segments and snapshots are read to detect corruption. Corruption is logged
+     * with its file and offset, and reported to the listener from {@link #watch}. Higher rates find it sooner and cost
+     * more disk bandwidth. The default is 4 MiB per second, once a day.
      *
-     * @param bytesPerSecond how much is read at most, on average over a second; 0: never
-     * @param interval the time between two rounds, and from a start, which reads everything itself, to the first
-     * @return a storage that does so, not opened
-     * @throws IllegalArgumentException if the first is negative, or the second not positive
+     * @param bytesPerSecond the maximum read rate, averaged over one second; 0 disables scrubbing
+     * @param interval the time between two rounds, and between the start, which reads all data itself, and the first
+     *     round
+     * @return an unopened storage with this setting
+     * @throws IllegalArgumentException if the rate is negative, or the interval is not positive
      */
     public FileStorage withScrub(long bytesPerSecond, Duration interval) {
         return new FileStorage(disk, background, random, options.withScrub(bytesPerSecond, interval));
     }
 
     /**
-     * Sets what counts as a disk that is nearly full. Unless told otherwise they follow from the sizes of the volume and
-     * of the segments: 16 and 4 segments, with segments of 64 MiB so 1 GiB and 256 MiB, less on a small volume.
+     * Sets the thresholds for low and exhausted disk space. The defaults are 16 and 4 segments, which is 1 GiB and 256
+     * MiB with the default segment size, and less on a small volume.
      *
-     * @param warnBytes with less room than so many bytes the node warns ({@link DiskSpace.Level#LOW}). More give operators more
-     *     time
-     * @param stopBytes with less room than so many bytes the node takes no values and does not lead ({@link
-     *     DiskSpace.Level#FULL}), until there is room again half-way up to {@code warnBytes}. It must hold what is under way then, two
-     *     segments, and a snapshot; more leave disk unused
-     * @return a storage with these watermarks, not opened
-     * @throws IllegalArgumentException if {@code stopBytes} is not positive or {@code warnBytes} is not above it
+     * @param warnBytes below this free space the node warns ({@link DiskSpace.Level#LOW}); a higher value gives
+     *     operators more time
+     * @param stopBytes below this free space the node accepts no values and does not lead ({@link
+     *     DiskSpace.Level#FULL}), until free space is halfway back to {@code warnBytes}. It must cover the writes in
+     *     flight, two segments and a snapshot; a higher value leaves more space unused
+     * @return an unopened storage with this setting
+     * @throws IllegalArgumentException if {@code stopBytes} is not positive, or {@code warnBytes} is not above it
      */
     public FileStorage withSpaceWatermarks(long warnBytes, long stopBytes) {
         return new FileStorage(disk, background, random, options.withSpace(warnBytes, stopBytes));
@@ -267,13 +276,13 @@ public final class FileStorage implements DurableStorage {
         } catch (IOException e) {
             throw named(e, disk.describe(""));
         } finally {
-            if (!done) { // whatever it was
+            if (!done) { // for any exception or error
                 close();
             }
         }
     }
 
-    /** From here on the directory is this storage's, and so is what {@link #close} lets go of. */
+    /** Locks the directory. From here on {@link #close} has resources to release. */
     private synchronized void lock() throws StorageException {
         try {
             disk.createDirectory();
@@ -311,7 +320,7 @@ public final class FileStorage implements DurableStorage {
             trimmer = new Trimmer(opened, index, opened(remover), made);
             scrubber = new Scrubber(disk, index, opened(snapshots), opened.owner(), listener);
             opened(scrubber).start(options.scrubbing());
-            recovered.begin(); // so that damage to what was just visited is never taken for a torn tail
+            recovered.begin(); // corruption of the replayed records must never look like a torn tail
             if (opened.manifest().durable() < end.mark()) {
                 opened.replaceManifest(opened.manifest().durableTo(end.mark()));
             }
@@ -319,7 +328,8 @@ public final class FileStorage implements DurableStorage {
             gauge.measure();
         } catch (IOException e) {
             StorageException why = named(e, disk.describe(""));
-            if (why.code() != StorageException.Code.FOREIGN) { // else nothing has failed, and it may be opened again
+            // after FOREIGN the storage has not failed, and may be opened again
+            if (why.code() != StorageException.Code.FOREIGN) {
                 failure = why;
             }
             throw why;
@@ -336,7 +346,7 @@ public final class FileStorage implements DurableStorage {
         change(opened -> opened.require(few));
     }
 
-    /** Changes what the directory says of itself. */
+    /** An update of the directory's metadata. */
     private interface Change {
         void in(StorageDirectory opened) throws IOException;
     }
@@ -364,8 +374,8 @@ public final class FileStorage implements DurableStorage {
     }
 
     /**
-     * {@return whether the end of the journal was read past the page cache, after {@link #replay}. If not, the file system refuses
-     * that, and a start after a failed write may take for durable what is in the memory of the machine only}
+     * {@return whether {@link #replay} read the end of the journal with direct I/O} If the file system does not support
+     * that, a restart after a failed write may treat data as durable that is only in the page cache.
      */
     @Override
     public boolean readsPastCache() {
@@ -381,7 +391,7 @@ public final class FileStorage implements DurableStorage {
         return made;
     }
 
-    /** On a thread that nobody waits for, and that does not keep the process from ending. */
+    /** Runs work on a daemon thread that is never joined. */
     private static void runAlone(Runnable work) {
         Thread thread = new Thread(work, "paxos-storage-keys");
         thread.setDaemon(true);
@@ -458,7 +468,7 @@ public final class FileStorage implements DurableStorage {
 
     private void trim(List<GroupTrim> trims, int keeper, long keepBytes) throws StorageException {
         Journal open = working();
-        sync(); // what was said again must not be lost when what it repeats is gone
+        sync(); // the records that were appended again must be durable before the originals are deleted
         trims.forEach(trim -> Trimmer.check(trim, keepBytes, open.durable()));
         try {
             Objects.requireNonNull(trimmer).trim(trims, keeper, keepBytes, open.durable());
@@ -543,7 +553,10 @@ public final class FileStorage implements DurableStorage {
         return open;
     }
 
-    /** Latches, an error of the machine too: what is in the file and in the page cache is not known any more, so nothing is written there again. */
+    /**
+     * Fails the storage permanently, also after a JVM error, because the content of the file and the page cache is
+     * unknown.
+     */
     private StorageException failed(Throwable cause, Journal open) {
         IOException why = cause instanceof IOException io ? io : new IOException(cause);
         StorageException latched = Failures.failed(open.path(), why);
@@ -589,10 +602,10 @@ public final class FileStorage implements DurableStorage {
     }
 
     /**
-     * Reads again the next 256 KiB or so of what lies on the disk, as {@link #withScrub} does in the background; for simulators that have no
-     * threads. Called where nothing else scrubs, after {@link #replay}.
+     * Scrubs about the next 256 KiB of the disk, as {@link #withScrub} does in the background, for simulators without
+     * threads. Call it after {@link #replay}, and only if no background scrubber runs.
      *
-     * @return false if that was the end of a round; the next call begins another
+     * @return false if a round has ended; the next call starts another
      */
     public boolean scrubStep() {
         Scrubber open = scrubber;
@@ -616,12 +629,12 @@ public final class FileStorage implements DurableStorage {
         if (remover != null) {
             remover.close();
         }
-        ownThreads.forEach(this::closeQuietly); // soon: they stop between two writes
+        ownThreads.forEach(this::closeQuietly); // this is quick, because they stop between two writes
         ownThreads.clear();
         closeQuietly(reader == null ? null : reader::close);
         closeQuietly(journal == null ? null : journal::close);
         directory = null;
-        index = new SlotIndex(); // the next open finds it all again
+        index = new SlotIndex(); // the next open rebuilds the index
         remover = null;
         snapshots = null;
         scrubber = null;
@@ -629,7 +642,7 @@ public final class FileStorage implements DurableStorage {
         reader = null;
         journal = null;
         trimmer = null;
-        closeQuietly(lock); // the last: from here on another thread may open it
+        closeQuietly(lock); // last, because another thread may open the storage afterwards
         lock = null;
     }
 
@@ -638,12 +651,12 @@ public final class FileStorage implements DurableStorage {
             try {
                 open.close();
             } catch (IOException e) {
-                LOG.warn("{}: could not be closed", disk.describe(""), e); // nothing depends on it: close does not sync
+                LOG.warn("{}: could not be closed", disk.describe(""), e); // harmless, because close does not sync
             }
         }
     }
 
-    /** {@return where it is, for messages to people} */
+    /** {@return the location of the storage, for messages} */
     @Override
     public String toString() {
         return "the directory " + Path.of(disk.describe("")).toAbsolutePath();
