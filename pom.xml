@@ -480,7 +480,7 @@
         </executions>
       </plugin>
 
-      <!-- Sources and Javadoc are made when something is installed, not at every build; so installing comes last in its phase. -->
+      <!-- Source jars are built in the install phase, so the install goal runs last in it. Only the release profile builds Javadoc. -->
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-source-plugin</artifactId>
@@ -512,7 +512,7 @@
         <executions>
           <execution>
             <id>javadoc</id>
-            <phase>install</phase>
+            <phase>none</phase>
             <goals>
               <goal>jar</goal>
             </goals>
