@@ -3,25 +3,25 @@ package dev.multipaxos;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * How much of the log somebody has seen: the highest slot whose effects were in an answer. Hand the same bookmark to the commands and reads of a
- * user, and he sees his own writes, and never goes back to an older state, whichever member answers:
- *
+ * Provides read-your-writes and monotonic reads by recording the highest slot whose effects a user has observed. Pass
+ * the same bookmark to all of a user's commands and reads. The user then sees their own writes and never an older state
+ * than before, whichever member responds:
  * <pre>{@code
  * Bookmark seen = new Bookmark();
  * node.propose(command, seen).join();
  * reader.read(Freshness.after(seen), Counter::value); // on any member
  * }</pre>
  *
- * <p>Where the next request of the user may come to another process, send {@link #slot} along, in a cookie for instance, and go on there with
- * {@link #at}. A bookmark is worth nothing in another cluster.
+ * <p>If the user's next request may reach another process, send {@link #slot} with it, for example in a cookie, and
+ * recreate the bookmark there with {@link #at}. A bookmark is only valid in the cluster that it came from.
  *
- * <p>Any number of threads may use it.
+ * <p>This class is thread-safe.
  */
 public final class Bookmark {
 
     private final AtomicLong slot;
 
-    /** Begins with nothing seen. */
+    /** Creates a bookmark that has observed no slot. */
     public Bookmark() {
         this(0);
     }
@@ -31,11 +31,11 @@ public final class Bookmark {
     }
 
     /**
-     * Goes on from what another process has seen.
+     * Recreates a bookmark from another process.
      *
-     * @param slot what {@link #slot} said there
+     * @param slot the value that {@link #slot} returned in that process
      * @return a new bookmark
-     * @throws IllegalArgumentException if it is negative
+     * @throws IllegalArgumentException if the slot is negative
      */
     public static Bookmark at(long slot) {
         if (slot < 0) {
@@ -44,23 +44,23 @@ public final class Bookmark {
         return new Bookmark(slot);
     }
 
-    /** {@return the highest slot whose effects were seen; 0 if none was} */
+    /** {@return the highest slot whose effects were observed, or 0 if there is none} */
     public long slot() {
         return slot.get();
     }
 
     /**
-     * Notes that more was seen. Answers do that by themselves.
+     * Advances the bookmark to a slot. Responses do this automatically.
      *
-     * @param seen a slot; nothing happens if it is not above {@link #slot}. {@link Long#MAX_VALUE} says that something
-     *     was seen, and nobody knows in which slot: that is so after an answer of a member with an earlier version of
-     *     the library. Reads after this bookmark are linearizable from then on
+     * @param seen the observed slot, which is ignored unless it is greater than {@link #slot}. {@link Long#MAX_VALUE}
+     *     means that the slot is unknown, as after a response from a member that runs an earlier version of the
+     *     library. All later reads with this bookmark are then linearizable
      */
     public void raise(long seen) {
         slot.accumulateAndGet(seen, Math::max);
     }
 
-    /** {@return the slot, for people} */
+    /** {@return a human-readable description of the slot} */
     @Override
     public String toString() {
         return slot() == Long.MAX_VALUE ? "an unknown slot" : "slot " + slot;

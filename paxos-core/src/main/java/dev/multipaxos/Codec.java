@@ -7,47 +7,49 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Turns commands or answers into bytes and back. Called from any thread, several at once; the same value must become the same
- * bytes on every member.
+ * Encodes commands or results to bytes and decodes them. A codec is called concurrently from any thread, and must
+ * encode the same value to the same bytes on every member.
  *
- * @param <T> what is turned
+ * @param <T> the type of the values
  */
 public interface Codec<T> {
 
     /**
-     * Encodes.
+     * Encodes a value.
      *
      * @param value the value
-     * @return its bytes; the array is not changed afterwards
+     * @return the encoded bytes, whose array must not be modified afterwards
      */
     Bytes encode(T value);
 
     /**
-     * Encodes null where it is an answer: {@link StateMachine#apply} and {@link StateMachine#query} may give it. A codec whose {@link
-     * #encode} takes null needs nothing more.
+     * Encodes a null result, which {@link StateMachine#apply} and {@link StateMachine#query} may return. A codec whose
+     * {@link #encode} accepts null does not need to override this method.
      *
-     * @return bytes of which {@link #decode} makes null; null if there are none, as is the default: then {@link #encode} is asked
+     * @return bytes that {@link #decode} decodes to null; or null (the default), in which case {@link #encode} is
+     *     called
      */
     default @Nullable Bytes encodeNull() {
         return null;
     }
 
     /**
-     * Decodes. What other members encoded must be understood, older versions of the application included. It must throw for what
-     * is no value, and have no effects: a member tries what others sent before it lets it into the log, because what is chosen
-     * and cannot be decoded stops every member.
+     * Decodes a value. This method must accept the encodings of all other members, including those that run older
+     * versions of the application. It must throw on invalid input and have no side effects. A member decodes each
+     * command that it receives before admitting it to the log, because a chosen (committed) command that cannot be
+     * decoded stops every member.
      *
-     * @param bytes what {@link #encode} made
+     * @param bytes the output of {@link #encode}
      * @return the value
      */
     T decode(Bytes bytes);
 
     /**
-     * Makes a codec of two functions.
+     * Creates a codec from two functions.
      *
-     * @param encode makes bytes of a value
-     * @param decode makes a value of bytes
-     * @param <T> what is turned
+     * @param encode converts a value to bytes
+     * @param decode converts bytes to a value
+     * @param <T> the type of the values
      * @return the codec
      */
     static <T> Codec<T> of(Function<T, byte[]> encode, Function<byte[], T> decode) {
@@ -64,7 +66,7 @@ public interface Codec<T> {
         };
     }
 
-    /** {@return a codec for numbers, 8 bytes, big-endian; as an answer null is no bytes} */
+    /** {@return a codec that encodes a long as 8 big-endian bytes, and a null result as zero bytes} */
     static Codec<Long> int64() {
         return new Codec<>() {
             @Override
@@ -85,7 +87,7 @@ public interface Codec<T> {
             }
 
             @Override
-            @SuppressWarnings("NullAway") // an answer may be null
+            @SuppressWarnings("NullAway") // a result may be null
             public Long decode(Bytes bytes) {
                 return bytes.length() == 0
                         ? null
@@ -95,7 +97,7 @@ public interface Codec<T> {
         };
     }
 
-    /** {@return a codec for texts, in UTF-8; as an answer null is bytes that no text has} */
+    /** {@return a codec that encodes a string as UTF-8, and a null result as bytes that are not valid UTF-8} */
     static Codec<String> utf8() {
         return new Codec<>() {
             private final Bytes nullAnswer = Bytes.wrap(new byte[] {(byte) 0xff, 'n', 'u', 'l', 'l'});
@@ -111,14 +113,17 @@ public interface Codec<T> {
             }
 
             @Override
-            @SuppressWarnings("NullAway") // an answer may be null
+            @SuppressWarnings("NullAway") // a result may be null
             public String decode(Bytes bytes) {
                 return bytes.equals(nullAnswer) ? null : bytes.toUtf8();
             }
         };
     }
 
-    /** {@return a codec for bytes, as they are; null has none, so whoever is answered with it is told that} */
+    /**
+     * {@return a codec that passes bytes through unchanged} It cannot encode null, so a caller whose result is null
+     * receives an error.
+     */
     static Codec<Bytes> bytes() {
         return new Codec<>() {
             @Override

@@ -1,26 +1,30 @@
 package dev.multipaxos;
 
-/** How fresh a read must be. */
+/** The consistency level of a read. */
 public enum Consistency {
     /**
-     * Sees everything that was acknowledged, anywhere, before the read was asked for. Costs one round trip from the leader to
-     * a quorum, shared by all reads that wait, and no disk.
+     * The read observes every command that was acknowledged, on any member, before the read started. It costs one round
+     * trip from the leader to a quorum, which all pending reads share, and no disk I/O.
      */
     LINEARIZABLE,
     /**
-     * As {@link #LINEARIZABLE}, but a leader that holds a lease answers without asking anybody: no message, no disk. That holds only as
-     * long as the rates of the members' monotonic clocks differ by no more than a fifth ({@link Timing#LEASE_MARGIN}: on Linux they do not,
-     * however fast the time is corrected), and none stands still while others go on: suspending a machine, restoring it, or moving it
-     * while it runs can break it, and then a read may be old. Needs
-     * {@link Timing#lease}; without a lease, and on members that do not lead, it <i>is</i> {@link #LINEARIZABLE}.
+     * Like {@link #LINEARIZABLE}, but a leader that holds a lease responds without any message or disk I/O.
+     *
+     * <p>This is only safe while the rates of the members' monotonic clocks differ by at most 20% and no clock stops
+     * while the others run. Linux keeps the rates within that bound however fast the time is corrected (see {@link
+     * Timing#LEASE_MARGIN}). Suspending, restoring or live-migrating a machine can violate the assumption, and a read
+     * may then be stale.
+     *
+     * <p>Requires {@link Timing#lease}. Without a lease, and on members other than the leader, this level is the same
+     * as {@link #LINEARIZABLE}.
      */
     LEASE,
     /**
-     * As {@link #LINEARIZABLE}, without the leader: a member asks the others itself. That goes on while there is no
-     * leader, unless a command was under way when it failed, and spares a leader that has much to do. If it takes too
-     * long, the leader is asked.
+     * Like {@link #LINEARIZABLE}, but the member queries the other members itself instead of the leader. This takes
+     * load off a busy leader, and works while there is no leader unless a command was in flight when the leader failed.
+     * If the read takes too long, it falls back to the leader.
      */
     QUORUM,
-    /** Sees whatever this node has executed: costs nothing, may be old, and works without a leader. */
+    /** The read observes the state that this node has applied. It needs no messages and no leader, but may be stale. */
     LOCAL
 }

@@ -8,78 +8,79 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A state machine that keeps its state in a store of its own, with transactions: a database, for instance. It starts
- * where its store is, not at a snapshot; its data is never wiped, but for an {@link #install}.
+ * A state machine that keeps its state in its own transactional store, such as a database. On startup it resumes from
+ * the store instead of a snapshot. Its data is never wiped, except by {@link #install}.
  *
- * <p><b>The contract.</b> What {@link #apply}, {@link #onTimer} and {@link #sessionEnded} change becomes visible to a
- * restart only together with the slot and with the entries that {@link #executed} brings: all three in one transaction,
- * or none of them. Then every command takes effect exactly once, whatever crashes when. Several slots may share a
- * transaction, and a transaction need not be durable at once: after a crash the store is as it was behind some slot not
- * below {@link #durableSlot}, and the slots behind that are executed again.
+ * <p><b>Contract.</b> The changes made by {@link #apply}, {@link #onTimer} and {@link #sessionEnded} must be stored in
+ * one transaction with the slot and the entries passed to {@link #executed}, so that a restart sees all three or none.
+ * Every command then takes effect exactly once, regardless of crashes. Several slots may share a transaction, and a
+ * transaction need not be durable immediately. After a crash, the store must hold the state after some slot that is at
+ * least {@link #durableSlot}, and the node applies the later slots again.
  *
- * <p>The library's entries are its sessions: opaque keys of at most 17 bytes with values, which must come back at the
- * next start. Only those that a slot has changed come with it. One entry binds the store to the node's data directory,
- * and the node refuses to start on the store of another directory. The entries differ between members, so {@link
- * #digest} must not cover them.
+ * <p>The library stores its sessions as entries: opaque keys of at most 17 bytes with values, which the store must
+ * return at the next startup. Each slot comes with only the entries that it changed. One entry binds the store to the
+ * node's data directory, and the node refuses to start with a store that belongs to another directory. The entries
+ * differ between members, so {@link #digest} must not cover them.
  *
- * <p>All methods run on the node's apply thread, or on the starting thread before there is one.
+ * <p>All methods run on the node's apply thread or, before that thread exists, on the thread that starts the node.
  *
- * @param <C> commands, and queries from clients
- * @param <R> their answers
+ * @param <C> the type of commands and client queries
+ * @param <R> the type of their results
  */
 public interface DurableStateMachine<C, R> extends StateMachine<C, R> {
 
     /**
-     * An entry of the library's.
+     * A key-value pair that the library keeps in the store.
      *
-     * @param key at most 17 bytes, opaque
-     * @param value opaque; null to remove the entry, which may not be there
+     * @param key an opaque key of at most 17 bytes
+     * @param value an opaque value, or null to remove the entry if it exists
      */
     record Entry(Bytes key, @Nullable Bytes value) {}
 
-    /** What {@link #open} returns if there is no store, and there may have been one. */
+    /** The result of {@link #open} if the store is missing but may have existed before. */
     long LOST = -1;
 
     /**
-     * What {@link #open} returns if the store holds data from before it was replicated, and no slot yet. The data becomes
-     * the initial state of a new cluster. The node must bootstrap that cluster alone, on an empty data directory; members
-     * that are added later receive the data as a snapshot.
+     * The result of {@link #open} if the store holds data from before it was replicated, and no slot yet. The data
+     * becomes the initial state of a new cluster. The node must bootstrap that cluster alone, on an empty data
+     * directory; members that are added later receive the data as a snapshot.
      */
     long EXISTING_DATA = -2;
 
     /**
-     * Opens the store; called before every other method, once in a life. What the store holds must be durable when this
-     * returns, as {@link #durableSlot} then says: the node may note in its log that it needs nothing before.
+     * Opens the store. The node calls this method once per run, before any other. The store's contents must be durable
+     * when it returns, and {@link #durableSlot} must reflect that, because the node may record in its log that it no
+     * longer needs earlier slots.
      *
-     * @param entries takes all entries of the library's that the store holds, in any order
-     * @return the last slot that the store holds; 0 if it is new; {@link #LOST} if it is empty, but perhaps should not
-     *     be: then the node gets from the other members what its log has not, and {@link #install}s it; {@link
-     *     #EXISTING_DATA} if it holds data that no log has produced
-     * @throws IOException if the store cannot be read; the node does not start
+     * @param entries receives all of the library's entries in the store, in any order
+     * @return the last slot in the store; 0 if the store is new; {@link #LOST} if it is empty but may have lost its
+     *     data, in which case the node fetches the state that its log lacks from other members and passes it to {@link
+     *     #install}; or {@link #EXISTING_DATA} if it holds data that did not come from a log
+     * @throws IOException if the store cannot be read; the node then does not start
      */
     long open(Consumer<Entry> entries) throws IOException;
 
     /**
-     * Ends a slot: stores what {@link #apply} has changed since the slot before, the slot, and these entries, in one
-     * transaction. Must not throw: an exception stops the node.
+     * Completes a slot by storing, in one transaction, the changes that {@link #apply} made since the previous slot,
+     * the slot number and the given entries. This method must not throw: an exception stops the node.
      *
-     * @param slot the slot, one more than that before; it may have changed nothing
-     * @param changed the library's entries that it has changed
+     * @param slot the slot, one greater than the previous one; it may have changed nothing
+     * @param changed the library's entries that the slot changed
      */
     void executed(long slot, List<Entry> changed);
 
-    /** {@return the last slot that a crash of the machine cannot take back any more; the log is kept behind it} */
+    /** {@return the last slot that would survive a machine crash} The node retains the log after this slot. */
     long durableSlot();
 
     /**
-     * Replaces everything, the library's entries too, by a snapshot of another member's; in one transaction, which is
-     * durable when this returns.
+     * Replaces the store's contents, including the library's entries, with a snapshot from another member. This must
+     * happen in one transaction, which is durable when the method returns.
      *
-     * @param slot the last slot whose effects are in it
-     * @param entries all entries of the library's
-     * @param in what {@link Snapshot#writeTo} wrote there
-     * @throws IOException if {@code in} fails or makes no sense, or the store fails; the node stops, and starts again
-     *     from what the store held
+     * @param slot the last slot that the snapshot includes
+     * @param entries all of the library's entries
+     * @param in the data that {@link Snapshot#writeTo} wrote on the other member
+     * @throws IOException if {@code in} fails or is malformed, or the store fails; the node then stops, and restarts
+     *     from the store's previous contents
      */
     void install(long slot, List<Entry> entries, InputStream in) throws IOException;
 

@@ -6,7 +6,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What {@link NodeStatus} told before it had parts. Programs that were written then go on; what is new comes into a part, never here.
+ * The accessors that {@link NodeStatus} had before it was split into parts, kept for compatibility. Add new fields to a
+ * part, never here.
  */
 abstract class FlatNodeStatus {
 
@@ -27,7 +28,7 @@ abstract class FlatNodeStatus {
     /**
      * {@return log().chosenUpTo()}
      *
-     * @deprecated ask {@link NodeStatus#log} for {@link NodeStatus.Log#chosenUpTo}
+     * @deprecated use {@link NodeStatus.Log#chosenUpTo} of {@link NodeStatus#log}
      */
     @Deprecated(since = "0.1")
     public long chosenUpTo() {
@@ -37,7 +38,7 @@ abstract class FlatNodeStatus {
     /**
      * {@return log().executedSlot()}
      *
-     * @deprecated ask {@link NodeStatus#log} for {@link NodeStatus.Log#executedSlot}
+     * @deprecated use {@link NodeStatus.Log#executedSlot} of {@link NodeStatus#log}
      */
     @Deprecated(since = "0.1")
     public long executedSlot() {
@@ -47,7 +48,7 @@ abstract class FlatNodeStatus {
     /**
      * {@return log().clearedUpTo()}
      *
-     * @deprecated ask {@link NodeStatus#log} for {@link NodeStatus.Log#clearedUpTo}
+     * @deprecated use {@link NodeStatus.Log#clearedUpTo} of {@link NodeStatus#log}
      */
     @Deprecated(since = "0.1")
     public long clearedUpTo() {
@@ -57,7 +58,7 @@ abstract class FlatNodeStatus {
     /**
      * {@return log().rebuilding()}
      *
-     * @deprecated ask {@link NodeStatus#log} for {@link NodeStatus.Log#rebuilding}
+     * @deprecated use {@link NodeStatus.Log#rebuilding} of {@link NodeStatus#log}
      */
     @Deprecated(since = "0.1")
     public boolean rebuilding() {
@@ -67,7 +68,7 @@ abstract class FlatNodeStatus {
     /**
      * {@return snapshot().slot()}
      *
-     * @deprecated ask {@link NodeStatus#snapshot} for {@link NodeStatus.Snapshots#slot}
+     * @deprecated use {@link NodeStatus.Snapshots#slot} of {@link NodeStatus#snapshot}
      */
     @Deprecated(since = "0.1")
     public long snapshotSlot() {
@@ -77,7 +78,7 @@ abstract class FlatNodeStatus {
     /**
      * {@return snapshot().time()}
      *
-     * @deprecated ask {@link NodeStatus#snapshot} for {@link NodeStatus.Snapshots#time}
+     * @deprecated use {@link NodeStatus.Snapshots#time} of {@link NodeStatus#snapshot}
      */
     @Deprecated(since = "0.1")
     public @Nullable Instant snapshotTime() {
@@ -87,7 +88,7 @@ abstract class FlatNodeStatus {
     /**
      * {@return snapshot().transfers()}
      *
-     * @deprecated ask {@link NodeStatus#snapshot} for {@link NodeStatus.Snapshots#transfers}
+     * @deprecated use {@link NodeStatus.Snapshots#transfers} of {@link NodeStatus#snapshot}
      */
     @Deprecated(since = "0.1")
     public List<SnapshotTransfer> transfers() {
@@ -97,7 +98,7 @@ abstract class FlatNodeStatus {
     /**
      * {@return storage().durablePosition()}
      *
-     * @deprecated ask {@link NodeStatus#storage} for {@link NodeStatus.Storage#durablePosition}
+     * @deprecated use {@link NodeStatus.Storage#durablePosition} of {@link NodeStatus#storage}
      */
     @Deprecated(since = "0.1")
     public long durablePosition() {
@@ -107,7 +108,7 @@ abstract class FlatNodeStatus {
     /**
      * {@return storage().disk()}
      *
-     * @deprecated ask {@link NodeStatus#storage} for {@link NodeStatus.Storage#disk}
+     * @deprecated use {@link NodeStatus.Storage#disk} of {@link NodeStatus#storage}
      */
     @Deprecated(since = "0.1")
     public DiskSpace disk() {
@@ -117,7 +118,7 @@ abstract class FlatNodeStatus {
     /**
      * {@return storage().readsPastCache()}
      *
-     * @deprecated ask {@link NodeStatus#storage} for {@link NodeStatus.Storage#readsPastCache}
+     * @deprecated use {@link NodeStatus.Storage#readsPastCache} of {@link NodeStatus#storage}
      */
     @Deprecated(since = "0.1")
     public boolean readsPastCache() {
@@ -127,7 +128,7 @@ abstract class FlatNodeStatus {
     /**
      * {@return storage().id()}
      *
-     * @deprecated ask {@link NodeStatus#storage} for {@link NodeStatus.Storage#id}
+     * @deprecated use {@link NodeStatus.Storage#id} of {@link NodeStatus#storage}
      */
     @Deprecated(since = "0.1")
     public long storageId() {
@@ -137,7 +138,7 @@ abstract class FlatNodeStatus {
     /**
      * {@return storage().bootCount()}
      *
-     * @deprecated ask {@link NodeStatus#storage} for {@link NodeStatus.Storage#bootCount}
+     * @deprecated use {@link NodeStatus.Storage#bootCount} of {@link NodeStatus#storage}
      */
     @Deprecated(since = "0.1")
     public long bootCount() {
@@ -147,7 +148,7 @@ abstract class FlatNodeStatus {
     /**
      * {@return load().pendingCalls()}
      *
-     * @deprecated ask {@link NodeStatus#load} for {@link NodeStatus.Load#pendingCalls}
+     * @deprecated use {@link NodeStatus.Load#pendingCalls} of {@link NodeStatus#load}
      */
     @Deprecated(since = "0.1")
     public int pendingCalls() {
@@ -157,7 +158,7 @@ abstract class FlatNodeStatus {
     /**
      * {@return load().pendingBytes()}
      *
-     * @deprecated ask {@link NodeStatus#load} for {@link NodeStatus.Load#pendingBytes}
+     * @deprecated use {@link NodeStatus.Load#pendingBytes} of {@link NodeStatus#load}
      */
     @Deprecated(since = "0.1")
     public long pendingBytes() {
@@ -167,7 +168,7 @@ abstract class FlatNodeStatus {
     /**
      * {@return load().memoryBytes()}
      *
-     * @deprecated ask {@link NodeStatus#load} for {@link NodeStatus.Load#memoryBytes}
+     * @deprecated use {@link NodeStatus.Load#memoryBytes} of {@link NodeStatus#load}
      */
     @Deprecated(since = "0.1")
     public long memoryBytes() {
@@ -177,7 +178,7 @@ abstract class FlatNodeStatus {
     /**
      * {@return load().sessions()}
      *
-     * @deprecated ask {@link NodeStatus#load} for {@link NodeStatus.Load#sessions}
+     * @deprecated use {@link NodeStatus.Load#sessions} of {@link NodeStatus#load}
      */
     @Deprecated(since = "0.1")
     public int sessions() {
@@ -187,7 +188,7 @@ abstract class FlatNodeStatus {
     /**
      * {@return load().framesDropped()}
      *
-     * @deprecated ask {@link NodeStatus#load} for {@link NodeStatus.Load#framesDropped}
+     * @deprecated use {@link NodeStatus.Load#framesDropped} of {@link NodeStatus#load}
      */
     @Deprecated(since = "0.1")
     public long framesDropped() {
@@ -197,7 +198,7 @@ abstract class FlatNodeStatus {
     /**
      * {@return peers().connected()}
      *
-     * @deprecated ask {@link NodeStatus#peers} for {@link NodeStatus.Peers#connected}
+     * @deprecated use {@link NodeStatus.Peers#connected} of {@link NodeStatus#peers}
      */
     @Deprecated(since = "0.1")
     public List<Integer> connected() {
@@ -207,7 +208,7 @@ abstract class FlatNodeStatus {
     /**
      * {@return membership().awaitedFounders()}
      *
-     * @deprecated ask {@link NodeStatus#membership} for {@link NodeStatus.Members#awaitedFounders}
+     * @deprecated use {@link NodeStatus.Members#awaitedFounders} of {@link NodeStatus#membership}
      */
     @Deprecated(since = "0.1")
     public List<Integer> awaitedFounders() {

@@ -5,18 +5,18 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How fresh a read must be, where {@link Consistency} alone does not say it. Reads like these are answered by any member.
- *
+ * A freshness requirement for a read that {@link Consistency} alone cannot express: read-your-writes or bounded
+ * staleness. Any member can serve such reads.
  * <pre>{@code
- * reader.read(Freshness.after(bookmark), Counter::value);             // one's own writes, and never backwards
+ * reader.read(Freshness.after(bookmark), Counter::value);               // read-your-writes, monotonic reads
  * reader.read(Freshness.within(Duration.ofSeconds(1)), Counter::value); // at most a second old
  * }</pre>
  *
- * <p>Immutable.
+ * <p>This class is immutable.
  */
 public final class Freshness {
 
-    /** Longer is for ever, and nanoseconds do not overflow. */
+    /** Longer ages are capped at this value, so that they do not overflow in nanoseconds. */
     private static final Duration AGE_MAX = Duration.ofDays(365);
 
     private final Consistency consistency;
@@ -30,37 +30,36 @@ public final class Freshness {
     }
 
     /**
-     * Reads as with a consistency.
+     * Creates a requirement from a consistency level.
      *
-     * @param consistency how fresh
-     * @return the same, to be combined with a bookmark
+     * @param consistency the consistency level
+     * @return the equivalent requirement, which can be combined with a bookmark
      */
     public static Freshness of(Consistency consistency) {
         return new Freshness(Objects.requireNonNull(consistency, "consistency"), null, null);
     }
 
     /**
-     * Sees at least what a bookmark has seen. A member that has not executed so much yet answers when it has. The
-     * answer raises the bookmark.
+     * Requires a state that includes the bookmark's slot. A member that has not applied that slot yet responds once it
+     * has. The response advances the bookmark.
      *
-     * @param bookmark what was seen
-     * @return that
+     * @param bookmark the bookmark
+     * @return the requirement
      */
     public static Freshness after(Bookmark bookmark) {
         return of(Consistency.LOCAL).andAfter(bookmark);
     }
 
     /**
-     * Sees everything that was acknowledged, anywhere, until so long before the read was asked for. A member that knows
-     * of a confirmation which is young enough answers by itself; otherwise it asks, for all such reads together, and
-     * only while there are any. If nobody can confirm its state, the read fails at its deadline, and says how old the
-     * state is.
+     * Requires a state that includes every command that was acknowledged, on any member, at least the given time before
+     * the read started. A member with a recent enough confirmation of its state responds locally. Otherwise it requests
+     * one confirmation for all such reads, and only while any are pending. If its state cannot be confirmed, the read
+     * fails at its deadline with an error that reports the age of the state.
      *
-     * <p>The age is measured by the clock of one member, which must not stand still: that of a machine that is
-     * suspended may.
+     * <p>The age is measured on one member's clock, which must not stop. The clock of a suspended machine may stop.
      *
-     * @param age how old the state may be
-     * @return that
+     * @param age the maximum staleness
+     * @return the requirement
      * @throws IllegalArgumentException if the age is not positive
      */
     public static Freshness within(Duration age) {
@@ -72,36 +71,36 @@ public final class Freshness {
     }
 
     /**
-     * Sees what a bookmark has seen, too. The answer raises it.
+     * Additionally requires a state that includes the bookmark's slot. The response advances the bookmark.
      *
      * @param seen the bookmark
-     * @return both together
+     * @return the combined requirement
      */
     public Freshness andAfter(Bookmark seen) {
         return new Freshness(consistency, age, Objects.requireNonNull(seen, "bookmark"));
     }
 
-    /** {@return the consistency; with an age or a bookmark alone {@link Consistency#LOCAL}} */
+    /** {@return the consistency level, which is {@link Consistency#LOCAL} if only an age or a bookmark was given} */
     public Consistency consistency() {
         return consistency;
     }
 
-    /** {@return how old the state may be, in nanoseconds; 0 if nothing is said of that, and a year if it is more} */
+    /** {@return the maximum staleness in nanoseconds, capped at one year, or 0 if none was given} */
     public long ageNanos() {
         return age == null ? 0 : (age.compareTo(AGE_MAX) < 0 ? age : AGE_MAX).toNanos();
     }
 
-    /** {@return the slot that must be seen, as the bookmark names it now; 0 if there is none} */
+    /** {@return the bookmark's current slot, which the read must observe, or 0 if there is no bookmark} */
     public long afterSlot() {
         return bookmark == null ? 0 : bookmark.slot();
     }
 
-    /** {@return the bookmark, which the answer raises; null if there is none} */
+    /** {@return the bookmark that the response advances, or null if there is none} */
     public @Nullable Bookmark bookmark() {
         return bookmark;
     }
 
-    /** {@return what it asks for, for people} */
+    /** {@return a human-readable description of the requirement} */
     @Override
     public String toString() {
         return (age == null ? consistency.toString() : "at most " + age + " old")

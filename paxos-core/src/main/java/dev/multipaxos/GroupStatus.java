@@ -5,20 +5,20 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How a group is on one host. Later versions may tell more.
+ * The status of a group on one host. Later versions may add components.
  *
- * @param name its name
- * @param type the name of its type
- * @param state what it does here
- * @param hosts where it runs once no move is under way, ascending
- * @param moving whether one is
- * @param leader the host that leads it; 0 if none is known here
- * @param leaderless for how long it has run here without knowing one; zero if it knows one
- * @param chosenUpTo the end of the chosen prefix here
- * @param behindSlots how many slots are known to be chosen, and not executed here
- * @param slotsPerSecond how many slots were chosen in the last second
- * @param executing for how long its state machine has been at work without a break; zero if it is not
- * @param failure what has stopped it; null if nothing has failed
+ * @param name the group's name
+ * @param type the name of the group's type
+ * @param state the group's state on this host
+ * @param hosts the hosts that run the group once any move in progress has completed, in ascending order
+ * @param moving whether a move is in progress
+ * @param leader the host that leads the group, or 0 if this host knows no leader
+ * @param leaderless how long the group has run here without a known leader; zero if a leader is known
+ * @param chosenUpTo the last slot of the chosen (committed) prefix on this host
+ * @param behindSlots the number of slots that are known to be chosen but are not yet applied here
+ * @param slotsPerSecond the number of slots chosen in the last second
+ * @param executing how long the state machine has been continuously busy; zero if it is idle
+ * @param failure the error that stopped the group, or null if it has not failed
  */
 public record GroupStatus(
         String name,
@@ -34,15 +34,17 @@ public record GroupStatus(
         Duration executing,
         @Nullable Throwable failure) {
 
-    /** What a group does on a host. */
+    /** The state of a group on a host. */
     public enum State {
-        /** It waits for its turn to come here, or executes its log. Calls wait. */
+        /** The group is waiting to be opened on this host, or is replaying its log. Requests wait. */
         OPENING,
-        /** It has had something to do a moment ago. */
+        /** The group was recently active. */
         AWAKE,
-        /** It gets no ticks and sends nothing, until a call, a message or a timer wakes it. */
+        /**
+         * The group is quiescent: it gets no ticks and sends nothing until a request, a message or a timer wakes it.
+         */
         RESTING,
-        /** It has failed or is leaving, or the host has stopped. */
+        /** The group has failed or is leaving this host, or the host has stopped. */
         STOPPED
     }
 }

@@ -6,39 +6,40 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A kind of group that a {@link PaxosHost} can run: its state machine, commands and answers. The name stands in the
- * catalog, so it must stay the same in later versions of the application. Immutable.
+ * A kind of group that a {@link PaxosHost} can run, defined by its state machine and its codecs. The name is stored in
+ * the catalog, so it must not change in later versions of the application. This class is immutable.
  *
- * @param <S> the state machine
- * @param <C> commands
- * @param <R> their answers
+ * @param <S> the type of the state machine
+ * @param <C> the type of commands
+ * @param <R> the type of results
  */
 public final class GroupType<S extends StateMachine<C, R>, C, R> {
 
-    /** The longest name of a type or a group, in bytes of UTF-8. */
+    /** The maximum length of the name of a type or a group, in UTF-8 bytes. */
     public static final int NAME_BYTES_MAX = 255;
 
     /**
-     * Makes state machines. Called on any thread of the host, by several at a time. What it throws stops that group on
-     * this host.
+     * Creates state machines. A factory is called concurrently from any of the host's threads. If it throws, the
+     * affected group stops on this host.
      *
-     * @param <S> the state machine
+     * @param <S> the type of the state machine
      */
     @FunctionalInterface
     public interface Factory<S> {
 
         /**
-         * Makes a new state machine.
+         * Creates a state machine.
          *
          * @param group the name of its group
-         * @param store names its store on this host: the same at every start, and another one for a group that was
-         *     created again or has come back. {@link HostListener#groupLeft} says when it can be deleted
+         * @param store identifies its store on this host. The value is stable across restarts, and changes when the
+         *     group is recreated or returns to this host. {@link HostListener#groupLeft} reports when the store can be
+         *     deleted
          * @return the state machine
          */
         S make(String group, int store);
     }
 
-    /** Keeps the application's function, whose class loader the threads of a host get. */
+    /** The application's function. The host's threads use its class loader. */
     private final Object origin;
 
     private final String name;
@@ -58,18 +59,19 @@ public final class GroupType<S extends StateMachine<C, R>, C, R> {
     }
 
     /**
-     * Describes groups whose state is in memory.
+     * Creates a type for groups that keep their state in memory.
      *
      * @param name the name of the type
-     * @param factory makes a new, empty state machine for the group of a name, as {@link Factory} does. It is also
-     *     called to try out whether a snapshot can be restored, so it must have no other effect
-     * @param commands how commands become bytes
-     * @param answers how answers become bytes
-     * @param <S> the state machine
-     * @param <C> commands
-     * @param <R> their answers
+     * @param factory creates an empty state machine for the named group, like a {@link Factory}. It is also called to
+     *     verify that a snapshot can be restored, so it must have no side effects
+     * @param commands the codec for commands
+     * @param answers the codec for results
+     * @param <S> the type of the state machine
+     * @param <C> the type of commands
+     * @param <R> the type of results
      * @return the type
-     * @throws IllegalArgumentException if the name is empty, too long, or has control characters or spaces at its ends
+     * @throws IllegalArgumentException if the name is empty or too long, contains control characters, or starts or ends
+     *     with a space
      */
     public static <S extends StateMachine<C, R>, C, R> GroupType<S, C, R> of(
             String name, Function<String, S> factory, Codec<C> commands, Codec<R> answers) {
@@ -77,24 +79,24 @@ public final class GroupType<S extends StateMachine<C, R>, C, R> {
     }
 
     /**
-     * Describes groups whose state machines have a store of their own.
+     * Creates a type for groups whose state machines have their own store.
      *
      * @param name the name of the type
-     * @param factory makes a state machine on the store that it is told
-     * @param commands how commands become bytes
-     * @param answers how answers become bytes
-     * @param <S> the state machine
-     * @param <C> commands
-     * @param <R> their answers
+     * @param factory creates a state machine on the given store
+     * @param commands the codec for commands
+     * @param answers the codec for results
+     * @param <S> the type of the state machine
+     * @param <C> the type of commands
+     * @param <R> the type of results
      * @return the type
-     * @throws IllegalArgumentException as {@link #of}
+     * @throws IllegalArgumentException if the name is invalid, as for {@link #of}
      */
     public static <S extends DurableStateMachine<C, R>, C, R> GroupType<S, C, R> stored(
             String name, Factory<S> factory, Codec<C> commands, Codec<R> answers) {
         return new GroupType<>(name, factory, factory, true, commands, answers);
     }
 
-    /** Names are compared as they are, so what cannot be seen in one is refused. */
+    /** Names are compared exactly, so invisible characters are rejected. */
     static String checkName(String of, String name) {
         int bytes = Bytes.utf8(Objects.requireNonNull(name, "name")).length();
         if (bytes == 0 || bytes > NAME_BYTES_MAX) {
@@ -116,27 +118,27 @@ public final class GroupType<S extends StateMachine<C, R>, C, R> {
         return name;
     }
 
-    /** {@return its name} */
+    /** {@return the name of the type} */
     public String name() {
         return name;
     }
 
-    /** {@return what makes its state machines} */
+    /** {@return the factory for state machines} */
     public Factory<S> factory() {
         return factory;
     }
 
-    /** {@return whether these have a store of their own} */
+    /** {@return whether the state machines have their own store} */
     public boolean isStored() {
         return isStored;
     }
 
-    /** {@return how commands become bytes} */
+    /** {@return the codec for commands} */
     public Codec<C> commands() {
         return commands;
     }
 
-    /** {@return how answers become bytes} */
+    /** {@return the codec for results} */
     public Codec<R> answers() {
         return answers;
     }

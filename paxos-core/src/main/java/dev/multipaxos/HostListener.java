@@ -1,39 +1,39 @@
 package dev.multipaxos;
 
 /**
- * Hears what happens on a {@link PaxosHost}. Called in order on a thread of its own, where it may wait; what it throws
- * is logged. If 100,000 events wait for it, it misses the next ones.
+ * Receives the events of a {@link PaxosHost}. The methods are called in order on a dedicated thread and may block.
+ * Exceptions that they throw are logged. While 100,000 events are queued for the listener, further events are dropped.
  */
 public interface HostListener {
 
     /**
-     * A group has stopped on this host, and the others go on.
+     * Called when a group has stopped on this host. The other groups keep running.
      *
-     * @param group its name
-     * @param cause what its state machine or factory threw, or what was wrong with its part of the storage
+     * @param group the group's name
+     * @param cause the exception from its state machine or factory, or the error in its part of the storage
      */
     default void groupStopped(String group, Throwable cause) {}
 
     /**
-     * This host has known no leader of a group for five seconds.
+     * Called when this host has known no leader of a group for five seconds.
      *
-     * @param group its name
+     * @param group the group's name
      */
     default void groupLeaderless(String group) {}
 
     /**
-     * A group was removed or has moved away, and this host has deleted it. A call of its state machine that was under
-     * way may still be. After a crash this may come twice, or not at all.
+     * Called when this host has deleted a group that was removed or moved to another host. A call to the group's state
+     * machine may still be in progress. After a crash, this event may be delivered twice or not at all.
      *
-     * @param group its name
-     * @param store as its {@link GroupType.Factory} was told
+     * @param group the group's name
+     * @param store the store id that was passed to the group's {@link GroupType.Factory}
      */
     default void groupLeft(String group, int store) {}
 
     /**
-     * The whole host has stopped, and not because it was closed.
+     * Called when the entire host has stopped for a reason other than being closed.
      *
-     * @param cause why
+     * @param cause the reason
      */
     default void stopped(Throwable cause) {}
 }

@@ -9,13 +9,12 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who a node or a host says that it is, and where.
+ * The configured identity and addresses of a node or a host.
  *
- * @param kind "node" or "host", for messages
- * @param id its id
- * @param membership the founders; null if it joins, or nobody has said it
- * @param joining how it joins; null if it does not
- * @param bind where it listens; null for its own address
+ * @param kind "node" or "host", for use in messages
+ * @param membership the initial members, or null if it joins a running cluster or none were configured
+ * @param joining the settings for joining, or null if it does not join
+ * @param bind the listen address, or null to listen on its own address
  */
 record Introduction(
         String kind,
@@ -28,12 +27,12 @@ record Introduction(
         return membership == null ? Membership.of(List.of()) : membership;
     }
 
-    /** {@return where it listens, once there are no problems} */
+    /** {@return the listen address} The configuration must be valid. */
     String listensOn() {
         return bind != null ? bind : address();
     }
 
-    /** {@return where others reach it, once there are no problems} */
+    /** {@return the address that peers connect to} The configuration must be valid. */
     String address() {
         return joining != null
                 ? joining.address()
@@ -44,7 +43,7 @@ record Introduction(
                         .address();
     }
 
-    /** {@return what is wrong with its members and its ports, in a list that may grow} */
+    /** {@return a mutable list of the problems with the membership, the storage and the transport} */
     List<String> problems(@Nullable DurableStorage storage, @Nullable Transport transport) {
         List<String> problems = new ArrayList<>();
         if (joining != null) {
@@ -67,7 +66,7 @@ record Introduction(
         return problems;
     }
 
-    /** {@return what is wrong with the address to listen on} */
+    /** {@return the problems with the listen address} */
     List<String> bindProblems() {
         String problem = bind == null ? "" : Membership.addressProblem(bind);
         return problem.isEmpty() ? List.of() : List.of("bind: " + problem);

@@ -4,73 +4,76 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The bounds that a node runs with: nothing in it grows without one. Change one with the {@code with} methods; {@link
- * PaxosNode.Builder#start} checks all rules at once.
+ * The resource limits of a node, which bound everything in it that can grow. Change a limit with the {@code with}
+ * methods. {@link PaxosNode.Builder#start} validates all of them together.
  *
- * <p>{@code alpha}, {@code valueBytes} and {@code frameBytes} belong to the cluster's foundation: they are the same on every
- * member. {@code alpha} never changes; the other two can be raised, by a start of each member with the larger ones, and count when all have them.
+ * <p>{@code alpha}, {@code valueBytes} and {@code frameBytes} are part of the cluster's bootstrap configuration and
+ * must be the same on every member. {@code alpha} never changes. To raise the other two, restart each member with the
+ * larger values; they take effect once all members have them.
  *
- * @param alpha how many slots may be open at once, 1 to 65,536, by default 1,024; more hides latency, fewer bounds what an
- *     election has to merge
- * @param ring how many slots are kept in memory, at least 2 × alpha, at most 1,048,576, by default 2,048; more helps members
- *     that lag, each costs what it holds
- * @param batchBytes a batch is closed when it has this many bytes, 1 KiB to 16 MiB, by default 64 KiB; larger means fewer
- *     slots under load, and a longer wait for the first command in it
- * @param valueBytes the largest command, encoded, in bytes; at most 64 MiB, by default 1 MiB. More: a large command holds up
- *     those behind it for longer
- * @param frameBytes the largest frame between nodes or clients, in bytes, 16 KiB to 128 MiB, by default 4 MiB; must hold the
- *     largest command or batch and 4 KiB besides. More needs more {@code memoryBytes}
- * @param pendingCalls how many calls may wait at this node, its clients' included, by default 65,536; one more is {@link
- *     PaxosException.Overloaded}. More: longer bursts are taken, and the last of them wait for longer
- * @param memoryBytes how many bytes of payload a node may hold altogether, by default 256 MiB ({@link #defaults}); the
- *     shares of it are {@link #pendingBytes}, {@link #arrivingBytes}, {@link #inFlightBytes}, {@link #retainedBytes}, and
- *     the answers that are remembered. More: longer bursts are taken, and members that lag are served from memory for
- *     longer. Less: calls are refused and frames dropped earlier. At most three quarters of the heap
+ * @param alpha the pipeline window: the maximum number of slots that are proposed but not yet chosen (committed). 1 to
+ *     65,536, default 1,024. A larger window hides latency, and a smaller one limits how much an election must merge
+ * @param ring the number of slots kept in memory. 2 × alpha to 1,048,576, default 2,048. A larger ring helps lagging
+ *     members, and each slot costs the memory of its value
+ * @param batchBytes the size at which a batch is closed. 1 KiB to 16 MiB, default 64 KiB. Larger batches use fewer
+ *     slots under load, but their first command waits longer
+ * @param valueBytes the maximum size of an encoded command, in bytes. At most 64 MiB, default 1 MiB. A larger command
+ *     delays the commands after it for longer
+ * @param frameBytes the maximum size of a frame between nodes or clients, in bytes. 16 KiB to 128 MiB, default 4 MiB.
+ *     It must fit the largest command or batch plus 4 KiB. Larger frames require more {@code memoryBytes}
+ * @param pendingCalls the maximum number of pending requests on this node, including those of its clients. Default
+ *     65,536. Further requests fail with {@link PaxosException.Overloaded}. A higher limit absorbs longer bursts, whose
+ *     last requests wait longer
+ * @param memoryBytes the maximum total payload that a node holds, in bytes. At most three quarters of the heap, default
+ *     256 MiB (see {@link #defaults}). It is divided among {@link #pendingBytes}, {@link #arrivingBytes}, {@link
+ *     #inFlightBytes}, {@link #retainedBytes} and the cached results of sessions. With more, the node absorbs longer
+ *     bursts and serves lagging members from memory for longer. With less, it rejects requests and drops frames sooner
  */
 public record Limits(
         int alpha, int ring, int batchBytes, int valueBytes, int frameBytes, int pendingCalls, long memoryBytes) {
 
     /**
-     * How far, in sequence numbers, a session's newest command may be ahead of its oldest open one. It is part of what is
-     * replicated, the same on every member, and so no setting.
+     * The maximum distance, in sequence numbers, between a session's newest command and its oldest pending one. It
+     * affects the replicated state and must be the same on every member, so it is not configurable.
      */
     public static final int SESSION_WINDOW = 4_096;
 
     /**
-     * How many sessions a cluster keeps; when one more is opened, the one that was idle longest goes. It is part of what is
-     * replicated, the same on every member, and so no setting.
+     * The maximum number of sessions in a cluster. Opening another one evicts the session that has been idle longest.
+     * The limit affects the replicated state and must be the same on every member, so it is not configurable.
      */
     public static final int SESSIONS_MAX = 16_384;
 
     /**
-     * How many bytes the answers that are remembered for clients may have, those of all sessions together, each with 64 bytes
-     * besides; when they are more, the session that holds most of them goes, and its client sees {@link
-     * PaxosException.SessionExpired}. It is part of what is replicated, the same on every member, and so no setting.
+     * The maximum total size of the results that are cached for all sessions, counting 64 bytes of overhead per result.
+     * When it is exceeded, the session with the largest share is evicted, and its client gets {@link
+     * PaxosException.SessionExpired}. The limit affects the replicated state and must be the same on every member, so
+     * it is not configurable.
      */
     public static final long SESSION_ANSWERS_BYTES_MAX = 32L << 20;
 
-    /** A snapshot that is written keeps the answers of its slot: they may be held twice. */
+    /** A snapshot that is being written retains the results as of its slot, so they may be in memory twice. */
     private static final long ANSWERS_SHARE_BYTES = 2 * SESSION_ANSWERS_BYTES_MAX;
 
-    /** Into so many parts is divided what the answers leave. */
+    /** The number of parts into which the memory that remains after the cached results is divided. */
     private static final int PARTS = 7;
 
-    /** What a frame or a batch needs besides the bytes of its largest command. */
+    /** The space that a frame or a batch needs in addition to its largest command. */
     static final int FRAME_OVERHEAD_BYTES = 4_096;
 
     private static final long MEMORY_BYTES_DEFAULT = 256L << 20;
 
     /**
-     * Takes all bounds by their positions.
+     * Creates limits from positional arguments.
      *
-     * @deprecated begin with {@link #defaults} and change what you need with the {@code with} methods
+     * @deprecated start with {@link #defaults} and use the {@code with} methods
      */
     @Deprecated(since = "0.1")
     public Limits {}
 
     /**
-     * {@return the limits that a node has when it is not told otherwise} They are the same everywhere but for {@code memoryBytes}:
-     * 256 MiB, in a heap of less than 512 MiB half of the heap, but never less than the largest frame needs (120 MiB).
+     * {@return the default limits} Only {@code memoryBytes} depends on the environment. It is 256 MiB, or half of the
+     * heap if the heap is smaller than 512 MiB, but never less than the largest frame requires (120 MiB).
      */
     public static Limits defaults() {
         return new Limits(1_024, 2_048, 64 << 10, 1 << 20, 4 << 20, 65_536, MEMORY_BYTES_DEFAULT).inHeap(heapBytes());
@@ -80,21 +83,21 @@ public record Limits(
         return Runtime.getRuntime().maxMemory();
     }
 
-    /** {@return the same with the memory that a node takes of such a heap when it is not told otherwise} */
+    /** {@return a copy with the default memory limit for a heap of the given size} */
     Limits inHeap(long heapBytes) {
         return withMemoryBytes(Math.min(MEMORY_BYTES_DEFAULT, Math.max(heapBytes / 2, memoryBytesMin())));
     }
 
-    /** With less the largest frame does not fit into its share; see {@link #problems}. */
+    /** The least memory at which the largest frame fits into its share; see {@link #problems}. */
     private long memoryBytesMin() {
         return ANSWERS_SHARE_BYTES + 2L * PARTS * frameBytes;
     }
 
     /**
-     * Changes how many slots may be open, and the ring to twice as many if it is too small.
+     * Sets the pipeline window, and enlarges the ring to twice the window if it is smaller.
      *
-     * @param alpha the new window, in slots
-     * @return the changed copy
+     * @param alpha the window, in slots
+     * @return the modified copy
      */
     public Limits withAlpha(int alpha) {
         int fitting = (int) Math.min(Integer.MAX_VALUE, Math.max(ring, 2L * alpha));
@@ -102,40 +105,41 @@ public record Limits(
     }
 
     /**
-     * Changes how many slots are kept in memory.
+     * Sets the number of slots kept in memory.
      *
-     * @param ring the new ring, in slots
-     * @return the changed copy
+     * @param ring the size of the ring, in slots
+     * @return the modified copy
      */
     public Limits withRing(int ring) {
         return new Limits(alpha, ring, batchBytes, valueBytes, frameBytes, pendingCalls, memoryBytes);
     }
 
     /**
-     * Changes the size at which a batch is closed.
+     * Sets the size at which a batch is closed.
      *
-     * @param batchBytes the new size, in bytes
-     * @return the changed copy
+     * @param batchBytes the size, in bytes
+     * @return the modified copy
      */
     public Limits withBatchBytes(int batchBytes) {
         return new Limits(alpha, ring, batchBytes, valueBytes, frameBytes, pendingCalls, memoryBytes);
     }
 
     /**
-     * Changes the largest command.
+     * Sets the maximum size of a command.
      *
-     * @param valueBytes its new size, in bytes
-     * @return the changed copy
+     * @param valueBytes the size, in bytes
+     * @return the modified copy
      */
     public Limits withValueBytes(int valueBytes) {
         return new Limits(alpha, ring, batchBytes, valueBytes, frameBytes, pendingCalls, memoryBytes);
     }
 
     /**
-     * Changes the largest frame, and the memory to what such frames need if the heap alone has decided about it.
+     * Sets the maximum size of a frame. If the memory limit is still the default for this heap, it is adjusted for the
+     * new size.
      *
-     * @param frameBytes its new size, in bytes
-     * @return the changed copy
+     * @param frameBytes the size, in bytes
+     * @return the modified copy
      */
     public Limits withFrameBytes(int frameBytes) {
         return withFrameBytes(frameBytes, heapBytes());
@@ -147,43 +151,43 @@ public record Limits(
     }
 
     /**
-     * Changes how many calls may wait.
+     * Sets the maximum number of pending requests.
      *
-     * @param pendingCalls the new number of calls
-     * @return the changed copy
+     * @param pendingCalls the number of requests
+     * @return the modified copy
      */
     public Limits withPendingCalls(int pendingCalls) {
         return new Limits(alpha, ring, batchBytes, valueBytes, frameBytes, pendingCalls, memoryBytes);
     }
 
     /**
-     * Changes how much a node may hold altogether.
+     * Sets the maximum total payload that a node holds.
      *
-     * @param memoryBytes the new number of bytes
-     * @return the changed copy
+     * @param memoryBytes the limit, in bytes
+     * @return the modified copy
      */
     public Limits withMemoryBytes(long memoryBytes) {
         return new Limits(alpha, ring, batchBytes, valueBytes, frameBytes, pendingCalls, memoryBytes);
     }
 
-    /** {@return how many bytes of commands and queries may wait at this node} */
+    /** {@return the maximum total size of the pending commands and queries on this node, in bytes} */
     public long pendingBytes() {
         return parts(2);
     }
 
-    /** {@return how many bytes of frames that arrive, and of answers that leave, may wait for the event loop} */
+    /** {@return the maximum bytes of incoming frames and outgoing responses that are queued for the event loop} */
     public long arrivingBytes() {
         return parts(2);
     }
 
-    /** {@return how many bytes a leader may have proposed that are not chosen yet} */
+    /** {@return the maximum bytes that a leader has proposed and that are not yet chosen} */
     public long inFlightBytes() {
         return parts(1);
     }
 
     /**
-     * {@return how many bytes of chosen and executed slots stay in memory for members that lag; older ones are read from the
-     * journal}
+     * {@return the maximum bytes of chosen and applied slots that stay in memory for lagging members} Older slots are
+     * read from the journal.
      */
     public long retainedBytes() {
         return parts(2);
@@ -194,9 +198,9 @@ public record Limits(
     }
 
     /**
-     * Finds everything that is wrong, the heap of this process considered.
+     * Validates the limits, also against the heap size of this process.
      *
-     * @return one sentence each; empty if all is well
+     * @return one sentence per problem, or an empty list if the limits are valid
      */
     public List<String> problems() {
         return problems(heapBytes());

@@ -4,20 +4,20 @@ import dev.multipaxos.core.Ballot;
 import java.util.List;
 
 /**
- * One slot of the log as one node sees it at one moment: {@link PaxosNode#lastSlots}. For pages and tests that show how
- * values are chosen. Its text is for people.
+ * One node's view of a log slot at one moment, as returned by {@link PaxosNode#lastSlots}. It is intended for status
+ * pages and tests that show how values are chosen (committed). Its string form is for human readers.
  */
 public final class LogSlot {
 
-    /** What a node knows of a slot. */
+    /** The state of a slot on a node. */
     public enum State {
-        /** Nothing. */
+        /** The node knows nothing about the slot. */
         EMPTY,
-        /** It has voted for a value, which may or may not be chosen. */
+        /** The node has voted for a value, which may or may not be chosen. */
         ACCEPTED,
-        /** It knows the chosen value. */
+        /** The node knows the chosen value. */
         CHOSEN,
-        /** Chosen, and executed by every member; the node keeps it in memory no more. */
+        /** The value is chosen and every member has applied it. The node no longer keeps it in memory. */
         CLEARED
     }
 
@@ -27,12 +27,12 @@ public final class LogSlot {
     private final List<Integer> voters;
 
     /**
-     * Describes a slot.
+     * Creates a view of a slot.
      *
-     * @param slot its number, from 1
-     * @param state what the node knows of it
-     * @param ballot as {@link #ballot}
-     * @param voters as {@link #voters}
+     * @param slot the slot number, starting at 1
+     * @param state the state of the slot on the node
+     * @param ballot see {@link #ballot}
+     * @param voters see {@link #voters}
      */
     public LogSlot(long slot, State state, Ballot ballot, List<Integer> voters) {
         this.slot = slot;
@@ -41,28 +41,28 @@ public final class LogSlot {
         this.voters = List.copyOf(voters);
     }
 
-    /** {@return its number, from 1} */
+    /** {@return the slot number, starting at 1} */
     public long slot() {
         return slot;
     }
 
-    /** {@return what the node knows of it} */
+    /** {@return the state of the slot on the node} */
     public State state() {
         return state;
     }
 
     /**
-     * {@return the ballot at which the node voted for the value that it holds} {@link Ballot#ZERO} if it holds none, or
-     * did not vote for it but was told that it is chosen.
+     * {@return the ballot at which the node voted for the value that it holds} This is {@link Ballot#ZERO} if the node
+     * holds no value, or learned the chosen value without voting for it.
      */
     public Ballot ballot() {
         return ballot;
     }
 
     /**
-     * {@return on the leader, the ids of the members whose votes it has counted, ascending} It counts until the value
-     * is chosen: a vote that comes later is not among them. Empty on other members, and for what was proposed by an
-     * earlier leader.
+     * {@return the ids of the members whose votes the leader has counted, in ascending order} The leader stops counting
+     * once the value is chosen, so later votes are not included. The list is empty on other members, and for values
+     * that an earlier leader proposed.
      */
     public List<Integer> voters() {
         return voters;

@@ -5,32 +5,33 @@ import java.util.Locale;
 /**
  * One member of a cluster.
  *
- * @param id its node id, positive, used once for ever
- * @param address where the others reach it, {@code host:port}; the name is resolved whenever it is dialled
- * @param zone the name of what fails as a whole, and this member with it, a site or a rack ({@link Membership#withZones}); empty if members
- *     are counted one by one. Upper case makes no difference
+ * @param id the node id, which is positive and never reused
+ * @param address the {@code host:port} that other members connect to; the name is resolved on every connection attempt
+ * @param zone the member's failure domain, such as a site or a rack ({@link Membership#withZones}), or empty if quorums
+ *     count individual members. The name is case-insensitive
  */
 public record Member(int id, String address, String zone) {
 
     private static final String ZONE = "[a-z0-9._-]{1,63}";
 
-    /** Leaves out the spaces around address and zone, and writes the zone in lower case. */
+    /** Strips whitespace around the address and the zone, and converts the zone to lower case. */
     public Member {
         address = address.strip();
         zone = zone.strip().toLowerCase(Locale.ROOT);
     }
 
     /**
-     * Names a member that is in no zone.
+     * Creates a member without a zone.
      *
-     * @param id its node id, positive, used once for ever
-     * @param address where the others reach it, {@code host:port}; the name is resolved whenever it is dialled
+     * @param id the node id, which is positive and never reused
+     * @param address the {@code host:port} that other members connect to; the name is resolved on every connection
+     *     attempt
      */
     public Member(int id, String address) {
         this(id, address, "");
     }
 
-    /** Says what is wrong with the name of a zone; empty if nothing is. */
+    /** Returns the problem with a zone name, or an empty string if it is valid. */
     static String zoneProblem(String zone) {
         return zone.isEmpty() || zone.matches(ZONE)
                 ? ""

@@ -9,29 +9,31 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Changes who the members of a cluster are: {@code node.members().replace(3, 4)}. It can be asked of any member, and does not wait.
+ * Changes the membership of a cluster, as in {@code node.members().replace(3, 4)}. A change can be requested on any
+ * member, and the methods do not block.
  *
- * <p>A node that is to become a member must run: start it on an empty directory with {@link PaxosNode.Builder#join}. It becomes one as soon as
- * it has caught up. Wishes are relative to the members at that moment, and changes happen one after the other, so that two operators do not
- * undo each other's. Who is a member then decides by majority, unless {@link #withQuorums} says otherwise.
+ * <p>A node must be running before it can become a member: start it on an empty directory with {@link
+ * PaxosNode.Builder#join}. It becomes a member as soon as it has caught up. Requests are relative to the current
+ * membership and are applied one at a time, so two operators cannot undo each other's changes. The new membership uses
+ * majority quorums unless {@link #withQuorums} specifies others.
  *
- * <p>Immutable; any thread.
+ * <p>This class is immutable and thread-safe.
  */
 public final class Members {
 
-    /** How long a change has unless told otherwise. */
+    /** The default timeout of a change. */
     public static final Duration DEADLINE = Duration.ofMinutes(10);
 
     /**
-     * A change, as it is asked for.
+     * A request for a membership change.
      *
-     * @param id by which it is known again; 0: any
-     * @param removed who is to be no member any more
-     * @param added who is to become one
-     * @param phase1 how many then elect a leader; 0: a majority
-     * @param phase2 how many then choose a value; 0: a majority
-     * @param deadline how long it has
-     * @param zones whether zones are counted then, in place of members; null: as before
+     * @param id identifies the change when it is retried; 0 for an arbitrary id
+     * @param removed the members to remove
+     * @param added the nodes to add
+     * @param phase1 the size of the quorum that elects a leader after the change; 0 for a majority
+     * @param phase2 the size of the quorum that chooses a value after the change; 0 for a majority
+     * @param deadline the timeout of the change
+     * @param zones whether quorums count zones instead of members after the change; null to keep the current setting
      */
     public record Request(
             long id,
@@ -41,34 +43,34 @@ public final class Members {
             int phase2,
             Duration deadline,
             @Nullable Boolean zones) {
-        /** Freezes the sets, in ascending order. */
+        /** Copies the sets into unmodifiable sets in ascending order. */
         public Request {
             removed = Collections.unmodifiableSet(new TreeSet<>(removed));
             added = Collections.unmodifiableSet(new TreeSet<>(added));
         }
 
         /**
-         * Asks for a change that counts as before.
+         * Creates a request that does not change whether quorums count zones or members.
          *
-         * @param id as above
-         * @param removed as above
-         * @param added as above
-         * @param phase1 as above
-         * @param phase2 as above
-         * @param deadline as above
+         * @param id identifies the change when it is retried; 0 for an arbitrary id
+         * @param removed the members to remove
+         * @param added the nodes to add
+         * @param phase1 the size of the phase-1 quorum; 0 for a majority
+         * @param phase2 the size of the phase-2 quorum; 0 for a majority
+         * @param deadline the timeout of the change
          */
         public Request(long id, Set<Integer> removed, Set<Integer> added, int phase1, int phase2, Duration deadline) {
             this(id, removed, added, phase1, phase2, deadline, null);
         }
     }
 
-    /** Carries changes out: a node, or a client. */
+    /** Executes membership changes on behalf of a node or a client. */
     @FunctionalInterface
     public interface Carrier {
         /**
-         * Begins a change.
+         * Starts a change.
          *
-         * @param request what is wanted
+         * @param request the requested change
          * @return the change
          */
         MembershipChange change(Request request);
@@ -91,33 +93,36 @@ public final class Members {
     }
 
     /**
-     * Begins; nodes and clients do.
+     * Creates an instance with default settings. Nodes and clients call this method.
      *
-     * @param carrier carries the changes out
-     * @return what asks for them
+     * @param carrier executes the changes
+     * @return an instance that submits its requests to the carrier
      */
     public static Members by(Carrier carrier) {
         return new Members(carrier, 0, 0, 0, DEADLINE, null);
     }
 
     /**
-     * Names the next change, so that it can be asked for again when its outcome is not known: it takes effect once.
+     * Sets the id of the next change, so that it can be retried when its outcome is unknown and still takes effect only
+     * once.
      *
-     * @param id any number but 0, {@link MembershipChange#id} of the earlier call; of two different changes never the same
-     * @return a copy that asks with this id
+     * @param id any nonzero number, such as the {@link MembershipChange#id} of the earlier attempt; different changes
+     *     must never share an id
+     * @return a copy that uses this id
      */
     public Members withId(long id) {
         return new Members(carrier, id, phase1, phase2, deadline, zones);
     }
 
     /**
-     * Says how many members decide after the change, or how many of their zones, in place of a majority; see {@link
-     * Membership#withQuorums}.
+     * Sets the quorum sizes that apply after the change instead of majorities. They count zones if the members have
+     * zones; see {@link Membership#withQuorums}.
      *
-     * @param phase1 how many elect a leader
-     * @param phase2 how many choose a value; the two together must be more than the members then
-     * @return a copy that asks for this
-     * @throws IllegalArgumentException if one of them is not positive
+     * @param phase1 the size of the quorum that elects a leader
+     * @param phase2 the size of the quorum that chooses a value; the two sizes must add up to more than the number of
+     *     members after the change
+     * @return a copy that requests these quorums
+     * @throws IllegalArgumentException if either size is not positive
      */
     public Members withQuorums(int phase1, int phase2) {
         if (phase1 <= 0 || phase2 <= 0) {
@@ -128,31 +133,31 @@ public final class Members {
     }
 
     /**
-     * Says whether zones are counted after the change, in place of members ({@link Membership#withZones}); as before unless called. Each
-     * member has to say in which zone it is then: start it with {@link PaxosNode.Builder#join}, whose {@link Member} names the zone, on the
-     * directory that it has.
+     * Sets whether quorums count zones instead of members after the change ({@link Membership#withZones}). By default
+     * the current setting is kept. To count zones, each member must declare its zone: restart it on its existing
+     * directory with {@link PaxosNode.Builder#join} and a {@link Member} that names the zone.
      *
-     * @param zones whether zones are counted
-     * @return a copy that asks for this; its {@link #change} may name no node
+     * @param zones whether quorums count zones
+     * @return a copy that requests this setting; its {@link #change} may be called with two empty sets
      */
     public Members withZones(boolean zones) {
         return new Members(carrier, id, phase1, phase2, deadline, zones);
     }
 
     /**
-     * Changes how long a change has; {@link #DEADLINE} unless called.
+     * Sets the timeout of a change. The default is {@link #DEADLINE}.
      *
-     * @param deadline the time
-     * @return a copy that asks with this deadline
+     * @param deadline the timeout
+     * @return a copy that uses this timeout
      */
     public Members withDeadline(Duration deadline) {
         return new Members(carrier, id, phase1, phase2, Objects.requireNonNull(deadline, "deadline"), zones);
     }
 
     /**
-     * Makes a node a member.
+     * Adds a node as a member.
      *
-     * @param node its id, never used before
+     * @param node the node's id, which must never have been used before
      * @return the change
      */
     public MembershipChange add(int node) {
@@ -160,20 +165,20 @@ public final class Members {
     }
 
     /**
-     * Removes a member, for good: its id never returns. It may be dead.
+     * Removes a member permanently; its id can never be reused. The member may be down.
      *
-     * @param node its id
-     * @return the change; its directory may be deleted when this is done
+     * @param node the member's id
+     * @return the change; the member's directory may be deleted once it completes
      */
     public MembershipChange remove(int node) {
         return change(Set.of(node), Set.of());
     }
 
     /**
-     * Puts a new node in the place of a member, in one step. The old one may be dead.
+     * Replaces a member with a new node in one step. The old member may be down.
      *
      * @param removed the member's id
-     * @param added the new node's id, never used before
+     * @param added the new node's id, which must never have been used before
      * @return the change
      */
     public MembershipChange replace(int removed, int added) {
@@ -181,14 +186,16 @@ public final class Members {
     }
 
     /**
-     * Removes some and adds others, in one step.
+     * Removes members and adds nodes in one step.
      *
-     * @param removed the ids of members
-     * @param added the ids of new nodes, never used before
-     * @return the change. Its future fails with {@link PaxosException.NotExecuted} if that cannot be, or if the deadline passed before it was
-     *     in the log; with {@link PaxosException.OutcomeUnknown} if it may be: then ask again with the same id
-     * @throws IllegalArgumentException if both are empty and {@link #withZones} was not called, a node is in both, an id is not positive,
-     *     there are more than {@link Membership#MEMBERS_MAX}, or the deadline is not positive
+     * @param removed the ids of the members to remove
+     * @param added the ids of the new nodes, which must never have been used before
+     * @return the change. Its future fails with {@link PaxosException.NotExecuted} if the change is impossible or the
+     *     deadline passed before it reached the log. It fails with {@link PaxosException.OutcomeUnknown} if the change
+     *     may be in the log; in that case, retry with the same id
+     * @throws IllegalArgumentException if both sets are empty and {@link #withZones} was not called, a node is in both
+     *     sets, an id is not positive, a set has more than {@link Membership#MEMBERS_MAX} ids, or the deadline is not
+     *     positive
      */
     public MembershipChange change(Set<Integer> removed, Set<Integer> added) {
         if (removed.isEmpty() && added.isEmpty() && zones == null) {

@@ -13,24 +13,24 @@ import java.util.TreeSet;
 import java.util.stream.Stream;
 
 /**
- * The founding members of a cluster and how many of them decide. It must be the same on every member: nodes that were
- * founded differently refuse each other. Upper case, and {@code localhost} for {@code 127.0.0.1}, make no difference. A
- * mistake is corrected by starting the members with another list, on the same storages, as long as none of them has
- * voted; afterwards it never changes.
+ * The initial members of a cluster and their quorum sizes. The membership must be the same on every member: nodes that
+ * were bootstrapped with different ones reject each other. The comparison ignores case and treats {@code localhost} as
+ * {@code 127.0.0.1}. Until any member has voted, a mistake can be corrected by restarting the members with a different
+ * list on the same storage. After that, the initial membership never changes.
  *
- * @param members the members, ascending by id
- * @param phase1 how many of them elect a leader, or of their zones if they have some; 0 for a majority
- * @param phase2 how many of them choose a value, or of their zones; 0 for a majority
+ * @param members the members, in ascending order of id
+ * @param phase1 the number of members (or zones, if they have zones) that elect a leader; 0 for a majority
+ * @param phase2 the number of members (or zones) that choose a value; 0 for a majority
  */
 public record Membership(List<Member> members, int phase1, int phase2) {
 
-    /** The most members that a cluster can have. */
+    /** The maximum number of members in a cluster. */
     public static final int MEMBERS_MAX = 64;
 
     /**
-     * Takes all of it by positions; the list may be in any order.
+     * Creates a membership from positional arguments. The list may be in any order.
      *
-     * @deprecated use {@link #of}, and {@link #withQuorums} if majorities will not do
+     * @deprecated use {@link #of}, and {@link #withQuorums} for quorums other than majorities
      */
     @Deprecated(since = "0.1")
     public Membership {
@@ -40,11 +40,11 @@ public record Membership(List<Member> members, int phase1, int phase2) {
     }
 
     /**
-     * Names the founding members, with majority quorums.
+     * Creates an initial membership with majority quorums.
      *
-     * @param members one text for each, {@code id=host:port}, in any order
+     * @param members one string of the form {@code id=host:port} per member, in any order
      * @return the membership
-     * @throws PaxosException.InvalidConfiguration if a text cannot be understood, naming all such texts
+     * @throws PaxosException.InvalidConfiguration if any string is malformed; the exception lists all such strings
      */
     public static Membership of(String... members) {
         List<Member> parsed = new ArrayList<>();
@@ -67,7 +67,7 @@ public record Membership(List<Member> members, int phase1, int phase2) {
     }
 
     /**
-     * Names the founding members, with majority quorums.
+     * Creates an initial membership with majority quorums.
      *
      * @param members the members, in any order
      * @return the membership
@@ -77,12 +77,13 @@ public record Membership(List<Member> members, int phase1, int phase2) {
     }
 
     /**
-     * Takes flexible quorums instead of majorities: a larger {@code phase1} buys a smaller {@code phase2}, which is what every
-     * command waits for, at the price of elections that need more members. Where members have zones, these are counted in place of
-     * members ({@link #withZones}).
+     * Sets flexible quorums instead of majorities. A larger {@code phase1} allows a smaller {@code phase2}, which every
+     * command waits for, but elections then need more members. If the members have zones, the sizes count zones instead
+     * of members ({@link #withZones}).
      *
-     * @param phase1 how many members elect a leader
-     * @param phase2 how many members choose a value; the two together must be more than the members
+     * @param phase1 the number of members that elect a leader
+     * @param phase2 the number of members that choose a value; the two sizes must add up to more than the number of
+     *     members
      * @return the membership with these quorums
      */
     public Membership withQuorums(int phase1, int phase2) {
@@ -90,15 +91,16 @@ public record Membership(List<Member> members, int phase1, int phase2) {
     }
 
     /**
-     * Says which members fail together, because they share a site or a rack. Then a zone votes when more than half of its members do, and a
-     * majority of the zones decides, however many members each of them has. So the cluster goes on without any one of three zones, and
-     * without one member of three in each of the others. {@link #withQuorums} counts zones from then on.
+     * Assigns the members to zones, which are failure domains such as sites or racks. A zone votes when more than half
+     * of its members do, and a majority of the zones forms a quorum, regardless of their sizes. For example, three
+     * zones of three members tolerate the loss of one entire zone and of one member in each of the others. With zones,
+     * {@link #withQuorums} counts zones.
      *
-     * @param zones one text for each, {@code name=1,2,3}, with the ids of its members; together they name every member. Upper case makes no
-     *     difference. None: members are counted one by one
+     * @param zones one string of the form {@code name=1,2,3} per zone, with the ids of its members. Every member must
+     *     be in a zone, and names are case-insensitive. With no arguments, quorums count individual members
      * @return the membership with these zones
-     * @throws PaxosException.InvalidConfiguration if a text cannot be understood, or names a member that there is not, or one that has a
-     *     zone already; naming all that is wrong
+     * @throws PaxosException.InvalidConfiguration if a string is malformed, names an unknown member, or names a member
+     *     that was already assigned; the exception lists all problems
      */
     public Membership withZones(String... zones) {
         Map<Integer, String> zoneOf = new HashMap<>();
@@ -131,7 +133,7 @@ public record Membership(List<Member> members, int phase1, int phase2) {
                 phase2);
     }
 
-    /** {@return the names of the zones, in ascending order; empty if members are counted one by one} */
+    /** {@return the names of the zones in ascending order, or an empty set if quorums count individual members} */
     public Set<String> zones() {
         Set<String> zones = new TreeSet<>();
         members.forEach(member -> zones.add(member.zone()));
@@ -140,12 +142,12 @@ public record Membership(List<Member> members, int phase1, int phase2) {
     }
 
     /**
-     * Takes flexible quorums.
+     * Sets flexible quorums.
      *
-     * @param phase1 how many members elect a leader
-     * @param phase2 how many members choose a value
+     * @param phase1 the number of members that elect a leader
+     * @param phase2 the number of members that choose a value
      * @return the membership with these quorums
-     * @deprecated it is called {@link #withQuorums} now, like the changes of all settings
+     * @deprecated renamed to {@link #withQuorums}, for consistency with the other settings
      */
     @Deprecated(since = "0.1")
     public Membership quorums(int phase1, int phase2) {
@@ -153,9 +155,9 @@ public record Membership(List<Member> members, int phase1, int phase2) {
     }
 
     /**
-     * Finds everything that is wrong; {@link PaxosNode.Builder#start} reports it.
+     * Validates the membership. {@link PaxosNode.Builder#start} reports these problems.
      *
-     * @return one sentence each; empty if all is well
+     * @return one sentence per problem, or an empty list if the membership is valid
      */
     public List<String> problems() {
         List<String> problems = new ArrayList<>();
@@ -219,7 +221,7 @@ public record Membership(List<Member> members, int phase1, int phase2) {
         }
     }
 
-    /** Says what is wrong with an address to listen on; empty if nothing is. */
+    /** Returns the problem with a listen address, or an empty string if it is valid. */
     static String addressProblem(String address) {
         return Address.problem(address);
     }

@@ -3,45 +3,48 @@ package dev.multipaxos;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
-/** A change of the members that was asked for ({@link Members}). Thread-safe; nothing of it waits. */
+/** A handle for a membership change requested through {@link Members}. It is thread-safe and never blocks. */
 public interface MembershipChange {
 
-    /** How far a change is. */
+    /** The stage of a change. */
     enum Stage {
-        /** A node has to answer first, or something else is in the way: {@link Progress#why}. */
+        /** The change is waiting for a node to respond, or is blocked for another reason; see {@link Progress#why}. */
         WAITING,
-        /** A new node fetches what it lacks. */
+        /** A new node is fetching the data that it lacks. */
         CATCHING_UP,
-        /** It is in the log, or on its way there, and can no longer be cancelled. */
+        /** The change is in the log, or in flight to it, and can no longer be cancelled. */
         PROPOSED,
-        /** The new members decide from now on; who was removed is still needed. */
+        /** The new membership is in effect, but the removed members are still needed. */
         GOVERNS,
-        /** It is done: who was removed can be switched off, and its directory deleted. */
+        /** The change is complete. The removed members can be shut down and their directories deleted. */
         SETTLED
     }
 
     /**
-     * How far a change is.
+     * The progress of a change.
      *
-     * @param stage the stage
-     * @param node the node that it waits for; 0: none
-     * @param slots while that catches up: so many slots it still lacks
-     * @param why for people: what is in the way; may be empty
+     * @param stage the current stage
+     * @param node the node that the change is waiting for, or 0 if there is none
+     * @param slots the number of slots that this node still lacks while it catches up
+     * @param why a human-readable reason why the change is blocked; may be empty
      */
     record Progress(Stage stage, int node, long slots, String why) {}
 
-    /** {@return its id, to ask for it again} */
+    /** {@return the id with which the change can be retried} */
     long id();
 
-    /** {@return how far it is, as far as this process knows} */
+    /** {@return the latest progress known to this process} */
     Progress progress();
 
-    /** {@return the members' ids, when it is settled; see {@link Members#change}} */
+    /**
+     * {@return a future that completes with the members' ids when the change is complete; see {@link Members#change}}
+     */
     CompletableFuture<Set<Integer>> future();
 
     /**
-     * Ends it, unless it is proposed: the future fails with {@link PaxosException.NotExecuted}, as soon as the leader has confirmed that; or
-     * with {@link PaxosException.OutcomeUnknown}, if none does within 5 s. Else this does nothing.
+     * Cancels the change, unless it has already been proposed. The future fails with {@link PaxosException.NotExecuted}
+     * once the leader confirms the cancellation, or with {@link PaxosException.OutcomeUnknown} if no leader does so
+     * within 5 s. Cancelling a proposed change has no effect.
      */
     void cancel();
 }

@@ -4,118 +4,127 @@ import dev.multipaxos.spi.DiskSpace;
 import java.util.Set;
 
 /**
- * Is told what happens to a node, in order, one call at a time, on a thread for nothing else ({@code paxos-ID-listener}). It may take its
- * time, propose and wait for the answer, and close the node. It hears of things soon after they have happened: a future may be done, and
- * {@link PaxosNode#status} show more, before it is told. While it does not come back 1,000 events are kept for it; the next ones are
- * dropped, which is logged, but never {@link #stopped}. What it throws is logged and changes nothing.
+ * Receives the events of a node. The methods are called in order, one at a time, on a dedicated thread ({@code
+ * paxos-ID-listener}). They may block, propose a command and wait for its result, or close the node.
+ *
+ * <p>Events are delivered asynchronously: a future may complete, and {@link PaxosNode#status} may show a change, before
+ * the listener is notified. While a method is running, up to 1,000 events are queued. Further events are dropped, which
+ * is logged, but {@link #stopped} is never dropped. Exceptions that the listener throws are logged and otherwise
+ * ignored.
  */
 public interface NodeListener {
 
     /**
-     * This node follows, or is, another leader.
+     * Called when the leader known to this node changes. The new leader may be this node.
      *
-     * @param leader the leader's id; 0 if none is known
+     * @param leader the leader's id, or 0 if no leader is known
      */
     default void leaderChanged(int leader) {}
 
     /**
-     * A member can be reached.
+     * Called when a member becomes reachable.
      *
-     * @param node its id
+     * @param node the member's id
      */
     default void peerConnected(int node) {}
 
     /**
-     * A member cannot be reached any more.
+     * Called when a member becomes unreachable.
      *
-     * @param node its id
+     * @param node the member's id
      */
     default void peerDisconnected(int node) {}
 
     /**
-     * Every member runs this version of the application, or a later one, and none can go back: what needs it may be proposed from now on. Also
-     * told after a start, unless it is 0.
+     * Called when every member runs this application version or a later one, and none can be downgraded. Commands that
+     * require the version may be proposed from now on. Also called after startup, unless the version is 0.
      *
-     * @param version as {@link PaxosNode.Builder#version} was told it
+     * @param version the version, as passed to {@link PaxosNode.Builder#version}
      */
     default void versionChanged(int version) {}
 
     /**
-     * The members have changed ({@link Members}).
+     * Called when the membership has changed ({@link Members}).
      *
-     * @param members the ids of those who decide about what is proposed from now on
-     * @param settled whether those who were removed are not needed any more; told a second time when they are not
+     * @param members the ids of the members that vote on proposals from now on
+     * @param settled whether the removed members are no longer needed; if false, the method is called again once that
+     *     is the case
      */
     default void membersChanged(Set<Integer> members, boolean settled) {}
 
     /**
-     * The room on the node's disk has become less, or more: another {@link DiskSpace.Level}. While it is {@link
-     * DiskSpace.Level#FULL} the node refuses commands ({@link PaxosException.DiskFull}), takes no values and does not lead.
+     * Called when the free space on the node's disk moves to another {@link DiskSpace.Level}. While the level is {@link
+     * DiskSpace.Level#FULL}, the node rejects commands with {@link PaxosException.DiskFull}, accepts no values and does
+     * not lead.
      *
-     * @param space what is left
+     * @param space the remaining space
      */
     default void diskSpaceChanged(DiskSpace space) {}
 
     /**
-     * This node has taken a snapshot of its state machine, and it is durable.
+     * Called when this node has taken a snapshot of its state machine and the snapshot is durable.
      *
-     * @param slot the last slot whose effects are in it
-     * @param bytes its size
+     * @param slot the last slot that the snapshot includes
+     * @param bytes the size of the snapshot
      */
     default void snapshotTaken(long slot, long bytes) {}
 
     /**
-     * This node was so far behind that it took a snapshot of another member's; its state machine has been set to it.
+     * Called when this node lagged so far that it fetched another member's snapshot, and has restored its state machine
+     * from it.
      *
-     * @param slot the last slot whose effects are in it
+     * @param slot the last slot that the snapshot includes
      */
     default void snapshotInstalled(long slot) {}
 
     /**
-     * This node is a witness, and now keeps a snapshot of another member's, so that it can let go of the log before.
+     * Called when this node, a witness, has stored another member's snapshot so that it can truncate its log up to that
+     * slot.
      *
-     * @param slot the last slot whose effects are in it
+     * @param slot the last slot that the snapshot includes
      */
     default void snapshotKept(long slot) {}
 
     /**
-     * A snapshot is on its way, from this node or to it.
+     * Called when a snapshot transfer from or to this node starts.
      *
-     * @param transfer which, and between whom
+     * @param transfer the snapshot, its sender and its receiver
      */
     default void snapshotTransferStarted(SnapshotTransfer transfer) {}
 
     /**
-     * Another tenth of a snapshot is on its way, or has come.
+     * Called when another tenth of a snapshot has been sent or received.
      *
-     * @param transfer how far it is
+     * @param transfer the progress of the transfer
      */
     default void snapshotTransferProgress(SnapshotTransfer transfer) {}
 
     /**
-     * A snapshot is on its way no more.
+     * Called when a snapshot transfer ends.
      *
-     * @param transfer how far it came
-     * @param whole whether all of it was sent, or all of it received and found to be right; if not, it is not needed any more, or
-     *     another attempt follows
+     * @param transfer the final progress of the transfer
+     * @param whole whether the entire snapshot was sent, or was received and verified. If false, the snapshot is no
+     *     longer needed or another attempt follows
      */
     default void snapshotTransferEnded(SnapshotTransfer transfer, boolean whole) {}
 
     /**
-     * The members have compared what their state machines came to, and it was not the same: a machine's memory is faulty, or the state
-     * machine is not deterministic ({@code docs/guide/differing-copies.md}). This node goes on; one that stops over it is told {@link
-     * #stopped}. Told once an hour while the same members differ.
+     * Called when the members detect that their state machines have diverged. Either a machine has faulty memory or the
+     * state machine is not deterministic; see {@code docs/guide/differing-copies.md}. This node keeps running; a node
+     * that stops because of the divergence calls {@link #stopped}. The event is repeated once an hour while the same
+     * members differ.
      *
-     * @param what which members, in which slots, and what to do, for people
+     * @param what a human-readable description of the members and slots affected, and of what to do
      */
     default void copiesDiffer(String what) {}
 
     /**
-     * The node has stopped by itself and will not go on: its storage failed, an invariant was found broken, or the state
-     * machine threw. Every open call has failed. Close the node; start another only after the cause is dealt with. The last event. To
-     * call {@link System#exit} here ends the process, also if a shutdown hook closes the node.
+     * Called when the node has stopped permanently because its storage failed, an invariant was violated, or the state
+     * machine threw. This is the last event, and all pending requests have failed. Close the node, and start another
+     * only after fixing the cause. Calling {@link System#exit} from this method terminates the process even if a
+     * shutdown hook closes the node.
      *
-     * @param cause why
+     * @param cause the reason
      */
     default void stopped(Throwable cause) {}
 }

@@ -1,64 +1,65 @@
 package dev.multipaxos;
 
 /**
- * Is told how much a node does and how long that takes: {@link PaxosNode#addMeter}. The module {@code paxos-micrometer}
- * has one for Micrometer.
+ * Receives a node's operation counts and latencies. Register a meter with {@link PaxosNode#addMeter}. The {@code
+ * paxos-micrometer} module provides an implementation for Micrometer.
  *
- * <p>It also hears all that a {@link NodeListener} does, on that thread and before the application's own listener. The
- * methods here are another matter: several threads call them, and up to thousands of times in a second. So they count
- * and return; one that waits holds up the state machine, as a callback on an answer does. What they throw changes
- * nothing; the first time is logged.
+ * <p>A meter also receives all {@link NodeListener} events, on the listener thread and before the application's own
+ * listener. The methods declared here, in contrast, are called from several threads, up to thousands of times per
+ * second. They must record the measurement and return: blocking in one stalls the state machine, like blocking in a
+ * callback on a result. Exceptions that they throw are ignored, and the first one is logged.
  *
- * <p>While a node has no meter, it reads no clock for this and makes no garbage.
+ * <p>A node without a meter neither reads the clock nor allocates for these measurements.
  */
 public interface NodeMeter extends NodeListener {
 
     /**
-     * A command that was proposed at this node has been answered. Those of {@code PaxosClient}s are not among them.
+     * Called when a command proposed on this node has completed with a result. Commands from a {@code PaxosClient} are
+     * not included.
      *
-     * @param nanos since {@link PaxosNode#propose}
+     * @param nanos the time since the call to {@link PaxosNode#propose}
      */
     default void commandAnswered(long nanos) {}
 
     /**
-     * A read of this node's application has been answered.
+     * Called when a read by this node's application has completed with a result.
      *
-     * @param consistency how fresh it was
-     * @param nanos since {@link PaxosNode#read}
+     * @param consistency the consistency level of the read
+     * @param nanos the time since the call to {@link PaxosNode#read}
      */
     default void readAnswered(Consistency consistency, long nanos) {}
 
     /**
-     * A call of this node's application has failed or was refused, of whatever kind. Also called on the application's
-     * threads.
+     * Called when a request of any kind by this node's application has failed or was rejected. This method may also run
+     * on the application's threads.
      *
-     * @param cause what the caller gets: a {@link PaxosException}, or what a query threw
+     * @param cause the exception that the caller receives: a {@link PaxosException}, or one that a query threw
      */
     default void callFailed(Throwable cause) {}
 
     /**
-     * This node has executed a slot that holds commands.
+     * Called when this node has applied a slot that contains commands.
      *
      * @param slot the slot
-     * @param commands how many it holds, those that keep sessions included
-     * @param bytes their size
-     * @param nanos how long it took; mostly the time of {@link StateMachine#apply}, and of what is chained to the answers
+     * @param commands the number of commands, including those that maintain sessions
+     * @param bytes the total size of the commands
+     * @param nanos the time taken, mostly by {@link StateMachine#apply} and by callbacks chained to the results
      */
     default void slotExecuted(long slot, int commands, int bytes, long nanos) {}
 
     /**
-     * This node has forced its journal to the disk, because something waited for that. Told when the node next executes
-     * something.
+     * Reports an fsync of the journal (write-ahead log) that an operation was waiting for. It is called the next time
+     * that the node applies a slot.
      *
-     * @param nanos how long it took
+     * @param nanos the duration of the fsync
      */
     default void journalForced(long nanos) {}
 
     /**
-     * This node has written a snapshot of its state machine, and it is durable.
+     * Called when this node has written a snapshot of its state machine and the snapshot is durable.
      *
-     * @param bytes its size
-     * @param nanos how long {@link Snapshot#writeTo} and the disk took
+     * @param bytes the size of the snapshot
+     * @param nanos the time taken by {@link Snapshot#writeTo} and the disk
      */
     default void snapshotWritten(long bytes, long nanos) {}
 }

@@ -5,9 +5,9 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How a call, or the start of a node, can fail. Each kind tells what is <i>true</i>, above all whether the command can still
- * take effect: {@link #mayHaveBeenApplied}. Futures are completed with these; {@code join()} wraps them into a {@link
- * java.util.concurrent.CompletionException}.
+ * The failure of a request or of a node's startup. Each subclass states what is known about the outcome, above all
+ * whether the command can still take effect; see {@link #mayHaveBeenApplied}. Futures complete exceptionally with these
+ * exceptions, and {@code join()} wraps them in a {@link java.util.concurrent.CompletionException}.
  */
 public abstract sealed class PaxosException extends RuntimeException {
     private static final long serialVersionUID = 1;
@@ -17,19 +17,19 @@ public abstract sealed class PaxosException extends RuntimeException {
     }
 
     /**
-     * {@return whether the command may have been executed, or may still be: false is definite, and the command may be proposed
-     * again without risk; true means that to propose it again may execute it twice}
+     * {@return whether the command may have been applied, or may still be} If false, the failure is definite and the
+     * command is safe to retry. If true, a retry may apply it twice.
      */
     public abstract boolean mayHaveBeenApplied();
 
-    /** A queue is full: the command was refused at once and never left. Slow down, then propose again. */
+    /** A queue is full, so the command was rejected immediately and never sent. Back off, then retry. */
     public static final class Overloaded extends PaxosException {
         private static final long serialVersionUID = 1;
 
         /**
-         * Reports a full queue.
+         * Creates an exception for a full queue.
          *
-         * @param message which one, and its limits
+         * @param message names the queue and its limits
          */
         public Overloaded(String message) {
             super(message, null);
@@ -42,17 +42,18 @@ public abstract sealed class PaxosException extends RuntimeException {
     }
 
     /**
-     * The disk of this node is nearly full: the command was refused at once and never left. Propose at another member, and free
-     * space on this one; it goes on by itself then. A client gets it when its deadline has passed and no member could take the
-     * command, or at once if there is but one: the message says where space is needed.
+     * This node's disk is nearly full, so the command was rejected immediately and never sent. Propose on another
+     * member, and free space on this one, which then resumes automatically. A client gets this exception if no member
+     * could accept the command before the deadline, or immediately if there is only one member. The message states
+     * where space is needed.
      */
     public static final class DiskFull extends PaxosException {
         private static final long serialVersionUID = 1;
 
         /**
-         * Reports a full disk.
+         * Creates an exception for a full disk.
          *
-         * @param message whose, and what is left of it
+         * @param message names the node and its remaining space
          */
         public DiskFull(String message) {
             super(message, null);
@@ -65,16 +66,17 @@ public abstract sealed class PaxosException extends RuntimeException {
     }
 
     /**
-     * The command was refused: a member cannot decode it, it is too large, or the log made it void, as too many earlier ones of its session
-     * were open. The message says which. Only in the last case does it help to propose it again.
+     * The command was rejected because a member cannot decode it, because it is too large, or because it was voided in
+     * the log when too many earlier commands of its session were pending. The message gives the reason. A retry only
+     * helps in the last case.
      */
     public static final class NotExecuted extends PaxosException {
         private static final long serialVersionUID = 1;
 
         /**
-         * Reports a void command.
+         * Creates an exception for a rejected command.
          *
-         * @param message why it is void
+         * @param message the reason for the rejection
          */
         public NotExecuted(String message) {
             super(message, null);
@@ -87,17 +89,20 @@ public abstract sealed class PaxosException extends RuntimeException {
     }
 
     /**
-     * The deadline passed after the command had left for the log: it was executed, or will be, or never will. A read that shows its effect
-     * settles that; one that does not settles nothing. So make commands harmless when executed twice, and propose them again. Or the
-     * command was executed, and its answer cannot be told: then the message says so, and why.
+     * The deadline passed after the command was submitted to the log. The command may have been applied, may be applied
+     * later, or may never be. A read that shows its effect proves that it was applied, but a read that does not proves
+     * nothing. Make commands idempotent and retry them.
+     *
+     * <p>This exception is also used when the command was applied but its result cannot be returned. The message then
+     * states this and gives the reason.
      */
     public static final class OutcomeUnknown extends PaxosException {
         private static final long serialVersionUID = 1;
 
         /**
-         * Reports a lost outcome.
+         * Creates an exception for an unknown outcome.
          *
-         * @param message what was waited for, and how long
+         * @param message describes what the caller waited for, and for how long
          */
         public OutcomeUnknown(String message) {
             super(message, null);
@@ -109,15 +114,15 @@ public abstract sealed class PaxosException extends RuntimeException {
         }
     }
 
-    /** The session in which the command was numbered has expired; later calls get a new one by themselves. */
+    /** The command's session has expired. Later requests open a new session automatically. */
     public static final class SessionExpired extends PaxosException {
         private static final long serialVersionUID = 1;
         private final boolean mayHaveBeenApplied;
 
         /**
-         * Reports an expired session.
+         * Creates an exception for an expired session.
          *
-         * @param message which one
+         * @param message names the session
          * @param mayHaveBeenApplied false only if the command was submitted exactly once
          */
         public SessionExpired(String message, boolean mayHaveBeenApplied) {
@@ -132,16 +137,16 @@ public abstract sealed class PaxosException extends RuntimeException {
     }
 
     /**
-     * The deadline passed, and a command never left, or a read did not run: no leader was known, or none answered. Try again;
-     * {@link PaxosNode#status} tells whom this node can reach.
+     * The deadline passed before the command was sent or the read ran, because no leader was known or none responded.
+     * Retry the request. {@link PaxosNode#status} shows which members this node can reach.
      */
     public static final class Unavailable extends PaxosException {
         private static final long serialVersionUID = 1;
 
         /**
-         * Reports that nobody served the call.
+         * Creates an exception for a request that no member served.
          *
-         * @param message what was missing
+         * @param message describes what was unavailable
          */
         public Unavailable(String message) {
             super(message, null);
@@ -153,14 +158,14 @@ public abstract sealed class PaxosException extends RuntimeException {
         }
     }
 
-    /** The query of a client was refused by the state machine, or it failed there; the message is the member's. */
+    /** The state machine rejected a client's query or failed to execute it. The message comes from the member. */
     public static final class QueryFailed extends PaxosException {
         private static final long serialVersionUID = 1;
 
         /**
-         * Reports a failed query.
+         * Creates an exception for a failed query.
          *
-         * @param message what the member says
+         * @param message the member's error message
          */
         public QueryFailed(String message) {
             super(message, null);
@@ -172,17 +177,20 @@ public abstract sealed class PaxosException extends RuntimeException {
         }
     }
 
-    /** The node was closed or has stopped for good: {@link #getCause} says why, if it was not closed. Use another member. */
+    /**
+     * The node was closed or has stopped permanently. Unless it was closed, {@link #getCause} gives the reason. Use
+     * another member.
+     */
     public static final class NodeStopped extends PaxosException {
         private static final long serialVersionUID = 1;
         private final boolean mayHaveBeenApplied;
 
         /**
-         * Reports a node that is not running any more.
+         * Creates an exception for a node that is no longer running.
          *
-         * @param message what happened and what to do
-         * @param cause what stopped it; null if it was closed
-         * @param mayHaveBeenApplied whether the command had left for the log
+         * @param message describes what happened and what to do
+         * @param cause the error that stopped the node, or null if it was closed
+         * @param mayHaveBeenApplied whether the command had been submitted to the log
          */
         public NodeStopped(String message, @Nullable Throwable cause, boolean mayHaveBeenApplied) {
             super(message, cause);
@@ -195,15 +203,18 @@ public abstract sealed class PaxosException extends RuntimeException {
         }
     }
 
-    /** A snapshot could not be taken. The node goes on, with all that it had; the cause says whether its disk or the state machine failed. */
+    /**
+     * A snapshot could not be taken. The node keeps running and has lost no data. The cause shows whether the disk or
+     * the state machine failed.
+     */
     public static final class SnapshotFailed extends PaxosException {
         private static final long serialVersionUID = 1;
 
         /**
-         * Reports a failed snapshot.
+         * Creates an exception for a failed snapshot.
          *
-         * @param message which one, and why
-         * @param cause what the disk or the state machine threw
+         * @param message names the snapshot and the reason
+         * @param cause the exception from the disk or the state machine
          */
         public SnapshotFailed(String message, Throwable cause) {
             super(message, cause);
@@ -216,26 +227,31 @@ public abstract sealed class PaxosException extends RuntimeException {
     }
 
     /**
-     * The node must not take part with the storage that it has, as {@link #reason} says: {@link NodeStatus#failure} of a node that
-     * stopped over it, and the cause of {@link NodeStopped}. {@code docs/guide/replacing-a-node.md} says what to do.
+     * The node must not participate in the cluster with its current storage; see {@link #reason}. On a node that
+     * stopped for this reason, the exception is the {@link NodeStatus#failure} and the cause of {@link NodeStopped}.
+     * See {@code docs/guide/replacing-a-node.md} for what to do.
      */
     public static final class StorageRefused extends PaxosException {
         private static final long serialVersionUID = 1;
 
-        /** What is wrong with the storage. */
+        /** The reason why the storage was refused. */
         public enum Reason {
             /**
-             * It is empty, or another's: the member is known by another storage, whose disk is lost or lies elsewhere, or it was
-             * started a second time with another directory.
+             * The storage is empty or is not the one that the cluster knows for this member. The original disk was
+             * wiped, replaced or is elsewhere, or the member was started a second time with a different directory. The
+             * name refers to durable storage, not to RAM.
              */
             LOST_MEMORY,
-            /** It is known, but more of it was seen than is there: restored from an older copy, or copied and started twice. */
+            /**
+             * The storage is stale: the cluster knows it, but has seen more data on it than it holds. It was restored
+             * from an older copy, or was copied and started twice.
+             */
             OLD_COPY,
-            /** Nothing is wrong with it: the node was removed from the cluster, for good, and is not needed any more. */
+            /** The storage is intact, but the node was permanently removed from the cluster and is no longer needed. */
             REMOVED,
             /**
-             * The node's state machine has come to another state, or to other answers, than those of a majority: its memory is faulty,
-             * or the state machine is not deterministic. What the storage holds may be wrong, too.
+             * The state or the results of the node's state machine diverged from those of a majority. Either the
+             * machine has faulty memory or the state machine is not deterministic. The stored data may also be wrong.
              */
             DIFFERENT_STATE
         }
@@ -243,17 +259,17 @@ public abstract sealed class PaxosException extends RuntimeException {
         private final Reason reason;
 
         /**
-         * Reports a storage that is never let in.
+         * Creates an exception for a permanently refused storage.
          *
-         * @param reason what is wrong with it
-         * @param message what was seen, and what to do
+         * @param reason the reason for the refusal
+         * @param message describes what was observed and what to do
          */
         public StorageRefused(Reason reason, String message) {
             super(message, null);
             this.reason = reason;
         }
 
-        /** {@return what is wrong with the storage} */
+        /** {@return the reason why the storage was refused} */
         public Reason reason() {
             return reason;
         }
@@ -264,15 +280,18 @@ public abstract sealed class PaxosException extends RuntimeException {
         }
     }
 
-    /** A node could not start: its storage or its address cannot be had. Nothing runs, everything was released. */
+    /**
+     * A node could not start because its storage or its address is unavailable. Nothing is left running, and all
+     * resources were released.
+     */
     public static final class StartFailed extends PaxosException {
         private static final long serialVersionUID = 1;
 
         /**
-         * Reports a failed start.
+         * Creates an exception for a failed startup.
          *
-         * @param message what is wrong and what to do
-         * @param cause what said so
+         * @param message describes the problem and what to do
+         * @param cause the underlying exception
          */
         public StartFailed(String message, Throwable cause) {
             super(message, cause);
@@ -284,22 +303,22 @@ public abstract sealed class PaxosException extends RuntimeException {
         }
     }
 
-    /** What a node was told makes no sense; everything that is wrong is said at once. */
+    /** The node's configuration is invalid. The exception lists all problems together. */
     public static final class InvalidConfiguration extends PaxosException {
         private static final long serialVersionUID = 1;
         private final String[] problems;
 
         /**
-         * Reports everything that is wrong.
+         * Creates an exception for an invalid configuration.
          *
-         * @param problems one sentence each, at least one
+         * @param problems one sentence per problem; must not be empty
          */
         public InvalidConfiguration(List<String> problems) {
             super(problems.size() == 1 ? problems.get(0) : String.join("; ", problems), null);
             this.problems = problems.toArray(String[]::new);
         }
 
-        /** {@return everything that is wrong, one sentence each} */
+        /** {@return all problems, one sentence each} */
         public List<String> problems() {
             return List.of(problems);
         }
@@ -310,24 +329,27 @@ public abstract sealed class PaxosException extends RuntimeException {
         }
     }
 
-    /** A group does not run on this {@link PaxosHost}, or there is none of that name and type. Nothing was executed. */
+    /**
+     * The group does not run on this {@link PaxosHost}, or no group of that name and type exists. The request was not
+     * executed.
+     */
     public static final class NotHere extends PaxosException {
         private static final long serialVersionUID = 1;
 
         private final int[] hosts;
 
         /**
-         * Reports a group that is elsewhere.
+         * Creates an exception for a group that was not found on this host.
          *
-         * @param message which one, and where it is
-         * @param hosts where it runs
+         * @param message names the group and its location
+         * @param hosts the hosts that run the group
          */
         public NotHere(String message, List<Integer> hosts) {
             super(message, null);
             this.hosts = hosts.stream().mapToInt(Integer::intValue).toArray();
         }
 
-        /** {@return the hosts where it runs, ascending; none if there is no such group} */
+        /** {@return the hosts that run the group in ascending order, or an empty list if the group does not exist} */
         public List<Integer> hosts() {
             return IntStream.of(hosts).boxed().toList();
         }

@@ -12,17 +12,17 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Takes the calls for one group of a {@link PaxosHost}. It stands for a name, and may be kept while the group moves,
- * goes, or is created again.
+ * A handle for making requests to one group of a {@link PaxosHost}. It refers to the group by name, so it remains
+ * usable when the group is moved, removed or recreated.
  *
- * <p>Calls, threads and failures are those of a {@link PaxosNode}, with three differences. A call waits while the group
- * is opening here. It fails with {@link PaxosException.NotHere} if the group is elsewhere or nowhere. And the state
- * machine runs on any of the host's threads {@code paxos-ID-apply-N}, on one at a time; on none of them may a call be
- * waited for.
+ * <p>Requests, threading and failures are the same as for a {@link PaxosNode}, with three differences. A request waits
+ * while the group is opening on this host. It fails with {@link PaxosException.NotHere} if the group runs elsewhere or
+ * does not exist. The state machine runs on any of the host's {@code paxos-ID-apply-N} threads, one at a time, and code
+ * on these threads must never wait for a request.
  *
- * @param <S> the state machine
- * @param <C> commands
- * @param <R> their answers
+ * @param <S> the type of the state machine
+ * @param <C> the type of commands
+ * @param <R> the type of results
  */
 public final class PaxosGroup<S extends StateMachine<C, R>, C, R> {
 
@@ -45,33 +45,32 @@ public final class PaxosGroup<S extends StateMachine<C, R>, C, R> {
     }
 
     /**
-     * Puts a command into the group's log, with the deadline of {@link Timing#callDeadline}.
+     * Proposes a command to the group, with the default timeout {@link Timing#callDeadline}.
      *
      * @param command the command
-     * @return as {@link PaxosNode#propose(Object, Duration)}
+     * @return a future as described for {@link PaxosNode#propose(Object, Duration)}
      */
     public CompletableFuture<R> propose(C command) {
         return propose(command, callDeadline);
     }
 
     /**
-     * Puts a command into the group's log.
+     * Proposes a command to the group.
      *
-     * @param command the command; it must not be changed until the call has ended
-     * @param deadline how long the caller waits
-     * @return as {@link PaxosNode#propose(Object, Duration)}
+     * @param command the command, which must not be modified until the request completes
+     * @param deadline the request timeout
+     * @return a future as described for {@link PaxosNode#propose(Object, Duration)}
      */
     public CompletableFuture<R> propose(C command, Duration deadline) {
         return call(deadline, (open, left) -> open.node().calls().propose(command, left));
     }
 
     /**
-     * Puts a command into the group's log, with the deadline of {@link Timing#callDeadline}, and notes that its effects
-     * were seen.
+     * Proposes a command to the group, with the default timeout {@link Timing#callDeadline}, and advances a bookmark.
      *
      * @param command the command
-     * @param seen is raised to the command's slot; each group needs a bookmark of its own
-     * @return as {@link PaxosNode#propose(Object, Duration)}
+     * @param seen the bookmark to advance to the command's slot; each group needs its own bookmark
+     * @return a future as described for {@link PaxosNode#propose(Object, Duration)}
      */
     public CompletableFuture<R> propose(C command, Bookmark seen) {
         Objects.requireNonNull(seen, "bookmark");
@@ -79,26 +78,26 @@ public final class PaxosGroup<S extends StateMachine<C, R>, C, R> {
     }
 
     /**
-     * Reads, with the deadline of {@link Timing#callDeadline}.
+     * Reads the state machine, with the default timeout {@link Timing#callDeadline}.
      *
-     * @param consistency how fresh it must be; {@link Consistency#LEASE} costs what {@link Consistency#LINEARIZABLE}
-     *     does
-     * @param query reads the state machine, as that of a {@link StateReader}
-     * @param <T> what it finds
-     * @return as {@link StateReader#read(Consistency, Function, Duration)}
+     * @param consistency the consistency level; {@link Consistency#LEASE} costs the same as {@link
+     *     Consistency#LINEARIZABLE}
+     * @param query reads the state machine, under the rules of {@link StateReader}
+     * @param <T> the type of the result
+     * @return a future as described for {@link StateReader#read(Consistency, Function, Duration)}
      */
     public <T> CompletableFuture<T> read(Consistency consistency, Function<? super S, ? extends T> query) {
         return read(Freshness.of(consistency), query, callDeadline);
     }
 
     /**
-     * Reads.
+     * Reads the state machine.
      *
-     * @param freshness how fresh it must be
-     * @param query reads the state machine, as that of a {@link StateReader}
-     * @param deadline how long the caller waits
-     * @param <T> what it finds
-     * @return as {@link StateReader#read(Consistency, Function, Duration)}
+     * @param freshness the freshness requirement
+     * @param query reads the state machine, under the rules of {@link StateReader}
+     * @param deadline the request timeout
+     * @param <T> the type of the result
+     * @return a future as described for {@link StateReader#read(Consistency, Function, Duration)}
      */
     public <T> CompletableFuture<T> read(
             Freshness freshness, Function<? super S, ? extends T> query, Duration deadline) {
@@ -108,13 +107,13 @@ public final class PaxosGroup<S extends StateMachine<C, R>, C, R> {
     }
 
     /**
-     * Tells somebody what a function finds, as {@link StateReader#watch} does, until the group stops or leaves this
-     * host.
+     * Notifies a listener of the results of a query, like {@link StateReader#watch}, until the group stops or leaves
+     * this host.
      *
      * @param query reads the state machine
-     * @param listener is told
-     * @param <T> what it finds
-     * @return what ends it, once the group runs here
+     * @param listener receives the results
+     * @param <T> the type of the result
+     * @return a future that completes with the watch once the group is running on this host
      */
     public <T> CompletableFuture<Watch> watch(Function<? super S, ? extends T> query, Consumer<? super T> listener) {
         Objects.requireNonNull(query, "query");
@@ -126,39 +125,43 @@ public final class PaxosGroup<S extends StateMachine<C, R>, C, R> {
     }
 
     /**
-     * Takes a snapshot on this host now. The host takes them by itself as its journal grows.
+     * Takes a snapshot on this host now. The host also takes snapshots automatically as its journal grows.
      *
-     * @return as {@link PaxosNode#snapshot}
+     * @return a future as described for {@link PaxosNode#snapshot}
      */
     public CompletableFuture<Long> snapshot() {
         return call(callDeadline, (open, left) -> open.node().calls().snapshot());
     }
 
     /**
-     * Says which host shall lead the group whenever it can. May be called on any host.
+     * Sets the preferred leader, the host that leads the group whenever it can. This method may be called on any host.
      *
-     * @param leader one of the group's hosts; 0 leaves it to their load
-     * @return ends when the catalog has the wish; or {@link PaxosException.NotExecuted} with the reason
+     * @param leader one of the group's hosts, or 0 to choose the leader by load
+     * @return a future that completes when the catalog has recorded the preference, or fails with {@link
+     *     PaxosException.NotExecuted} and the reason
      */
     public CompletableFuture<Void> prefer(int leader) {
         return host.prefer(name, leader).thenAccept(id -> {});
     }
 
     /**
-     * Moves the group from one host to another, under load. May be called on any host. Calls that are open on the old
-     * host when the group leaves it fail with {@link PaxosException.NodeStopped}.
+     * Moves the group's replica from one host to another while the group keeps serving requests. This method may be
+     * called on any host. Requests that are pending on the old host when the group leaves it fail with {@link
+     * PaxosException.NodeStopped}.
      *
-     * @param from one of its hosts, dead or alive
-     * @param to a host that it is not on. Or the same one: that deletes at once what it has of the group, and gets it
-     *     anew from the others, which must be a majority that works
-     * @return ends when the old host is not needed any more; or {@link PaxosException.NotExecuted} with the reason; or
-     *     {@link PaxosException.OutcomeUnknown} if it takes more than an hour, and goes on
+     * @param from one of the group's hosts, which may be down
+     * @param to a host that does not run the group, or the same host as {@code from}. In the latter case the host
+     *     immediately deletes its replica and fetches a new one from the other hosts, which must form a working
+     *     majority
+     * @return a future that completes when the old host is no longer needed. It fails with {@link
+     *     PaxosException.NotExecuted} and the reason, or with {@link PaxosException.OutcomeUnknown} if the move takes
+     *     more than an hour, in which case the move continues
      */
     public CompletableFuture<Void> move(int from, int to) {
         return host.move(name, from, to).thenAccept(id -> {});
     }
 
-    /** {@return how the group is on this host; empty if it is not here, or not yet. Never waits} */
+    /** {@return the group's status on this host, or empty if the group is not here, or not yet} Never blocks. */
     public Optional<GroupStatus> status() {
         return Optional.ofNullable(host.find(type, name)).map(HostedGroup::status);
     }

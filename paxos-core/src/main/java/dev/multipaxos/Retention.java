@@ -4,20 +4,21 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * How much of the past a node keeps, and when it takes a snapshot in its place. It may differ between members. Change a number
- * with the {@code with} methods; {@link PaxosNode.Builder#start} checks all rules at once.
+ * Controls how much of the journal (write-ahead log) a node retains and when it takes snapshots. The settings may
+ * differ between members. Change one with the {@code with} methods. {@link PaxosNode.Builder#start} validates all of
+ * them together.
  *
- * <p>What is kept in memory is bounded by {@link Limits#retainedBytes}; this is about the disk.
+ * <p>These settings apply to the disk. {@link Limits#retainedBytes} limits the log that is kept in memory.
  *
- * @param snapshotEveryBytes a snapshot is taken when the journal has grown by so many bytes since the one before, by default
- *     128 MiB. Fewer make a start faster and cost more writing; 0 takes snapshots on demand only
- * @param keepBytes how many bytes of the journal stay at least behind a snapshot, by default 64 MiB, for members that lag:
- *     they catch up from it without a snapshot. More cost disk
- * @param transferBytesPerSecond how fast a snapshot is sent to a member that needs one, by default 64 MiB a second, at least
- *     1 KiB. Faster: the member is back earlier, and less of the network and the disk is left for everything else
- * @param unprovedBytes how many more bytes of the journal stay, by default 3 GiB, until a start has shown that {@link
- *     StateMachine#restore} reads what {@link Snapshot#writeTo} writes. More give more time to find out that it does not,
- *     and cost disk; 0 takes every snapshot for good at once
+ * @param snapshotEveryBytes the growth of the journal, in bytes, after which the next snapshot is taken. Default 128
+ *     MiB. A smaller value speeds up startup but writes more. With 0, snapshots are taken only on demand
+ * @param keepBytes the minimum bytes of journal that are retained before a snapshot, so that lagging members can catch
+ *     up without a snapshot transfer. Default 64 MiB. A larger value uses more disk space
+ * @param transferBytesPerSecond the rate at which a snapshot is sent to a member. At least 1 KiB/s, default 64 MiB/s. A
+ *     higher rate lets the member recover sooner, but leaves less network and disk bandwidth for other work
+ * @param unprovedBytes the additional bytes of journal that are retained until a startup has verified that {@link
+ *     StateMachine#restore} can read the output of {@link Snapshot#writeTo}. Default 3 GiB. A larger value allows more
+ *     time to detect unreadable snapshots, but uses more disk space. With 0, every snapshot is trusted immediately
  */
 public record Retention(long snapshotEveryBytes, long keepBytes, long transferBytesPerSecond, long unprovedBytes) {
 
@@ -25,22 +26,22 @@ public record Retention(long snapshotEveryBytes, long keepBytes, long transferBy
     private static final int UNPROVED_TIMES = 16;
 
     /**
-     * Takes all of it by positions.
+     * Creates the settings from positional arguments.
      *
-     * @deprecated begin with {@link #defaults} and change what you need with the {@code with} methods
+     * @deprecated start with {@link #defaults} and use the {@code with} methods
      */
     @Deprecated(since = "0.1")
     public Retention {}
 
     /**
-     * Takes all of it by positions but for {@code unprovedBytes}: sixteen times as much stays until a snapshot has been restored as else
-     * would.
+     * Creates the settings from positional arguments, with {@code unprovedBytes} set to 16 times the sum of {@code
+     * snapshotEveryBytes} and {@code keepBytes}.
      *
-     * @param snapshotEveryBytes as above
-     * @param keepBytes as above
-     * @param transferBytesPerSecond as above
-     * @deprecated begin with {@link #defaults} and change what you need with the {@code with} methods; they leave {@code unprovedBytes} at
-     *     3 GiB unless that is changed, too
+     * @param snapshotEveryBytes the growth of the journal between snapshots, in bytes
+     * @param keepBytes the minimum bytes of journal to retain
+     * @param transferBytesPerSecond the rate of snapshot transfers
+     * @deprecated start with {@link #defaults} and use the {@code with} methods, which leave {@code unprovedBytes} at 3
+     *     GiB unless it is set explicitly
      */
     @Deprecated(since = "0.1")
     public Retention(long snapshotEveryBytes, long keepBytes, long transferBytesPerSecond) {
@@ -54,56 +55,59 @@ public record Retention(long snapshotEveryBytes, long keepBytes, long transferBy
                                 MAX, UNPROVED_TIMES * (Math.min(MAX, snapshotEveryBytes) + Math.min(MAX, keepBytes)))));
     }
 
-    /** {@return a snapshot every 128 MiB of journal, 64 MiB kept, 64 MiB a second, 3 GiB more until a snapshot has been restored} */
+    /**
+     * {@return the default settings} They take a snapshot every 128 MiB of journal, retain 64 MiB, transfer at 64
+     * MiB/s, and retain another 3 GiB until a snapshot has been restored.
+     */
     public static Retention defaults() {
         return new Retention(128L << 20, 64L << 20, 64L << 20);
     }
 
     /**
-     * Changes how often a snapshot is taken.
+     * Sets how often a snapshot is taken.
      *
-     * @param snapshotEveryBytes the new growth of the journal, in bytes; 0 for on demand only, which is also what Java makes of {@code 4 << 30}: write
-     *     {@code 4L << 30}
-     * @return the changed copy
+     * @param snapshotEveryBytes the growth of the journal between snapshots, in bytes, or 0 for snapshots on demand
+     *     only. Note that {@code 4 << 30} overflows to 0; write {@code 4L << 30}
+     * @return the modified copy
      */
     public Retention withSnapshotEveryBytes(long snapshotEveryBytes) {
         return new Retention(snapshotEveryBytes, keepBytes, transferBytesPerSecond, unprovedBytes);
     }
 
     /**
-     * Changes how much of the journal stays.
+     * Sets how much of the journal is retained.
      *
-     * @param keepBytes the new size in bytes
-     * @return the changed copy
+     * @param keepBytes the size, in bytes
+     * @return the modified copy
      */
     public Retention withKeepBytes(long keepBytes) {
         return new Retention(snapshotEveryBytes, keepBytes, transferBytesPerSecond, unprovedBytes);
     }
 
     /**
-     * Changes how fast snapshots are sent.
+     * Sets the rate at which snapshots are sent.
      *
-     * @param transferBytesPerSecond the new rate in bytes a second
-     * @return the changed copy
+     * @param transferBytesPerSecond the rate, in bytes per second
+     * @return the modified copy
      */
     public Retention withTransferBytesPerSecond(long transferBytesPerSecond) {
         return new Retention(snapshotEveryBytes, keepBytes, transferBytesPerSecond, unprovedBytes);
     }
 
     /**
-     * Changes how much more of the journal stays until a snapshot has been restored.
+     * Sets how much additional journal is retained until a snapshot has been restored.
      *
-     * @param unprovedBytes the new size in bytes; 0 to take every snapshot for good at once
-     * @return the changed copy
+     * @param unprovedBytes the size, in bytes, or 0 to trust every snapshot immediately
+     * @return the modified copy
      */
     public Retention withUnprovedBytes(long unprovedBytes) {
         return new Retention(snapshotEveryBytes, keepBytes, transferBytesPerSecond, unprovedBytes);
     }
 
     /**
-     * Finds everything that is wrong.
+     * Validates the settings.
      *
-     * @return one sentence each; empty if all is well
+     * @return one sentence per problem, or an empty list if the settings are valid
      */
     public List<String> problems() {
         List<String> problems = new ArrayList<>();

@@ -1,17 +1,17 @@
 package dev.multipaxos;
 
 /**
- * A snapshot on its way from one member to another, as one of the two sees it.
+ * The progress of a snapshot transfer between two members, as seen by one of them.
  *
- * @param from the member that sends it
- * @param to the member that needs it
- * @param slot the last slot whose effects are in it
- * @param bytes how much of it has been received, or sent
- * @param totalBytes its size
+ * @param from the sending member
+ * @param to the receiving member
+ * @param slot the last slot that the snapshot includes
+ * @param bytes the number of bytes sent or received so far
+ * @param totalBytes the size of the snapshot
  */
 public record SnapshotTransfer(int from, int to, long slot, long bytes, long totalBytes) {
 
-    /** {@return how many tenths of it are there} */
+    /** {@return the progress in tenths, from 0 to 10} */
     public int tenths() {
         return totalBytes == 0 ? 10 : (int) (bytes * 10.0 / totalBytes);
     }

@@ -1,17 +1,17 @@
 package dev.multipaxos;
 
 /**
- * Implemented by a {@link StateMachine} that passes commands on to another, to measure or to check it for instance.
- * {@link PaxosNode#reader} then finds the one behind it. It must pass on each method of {@link StateMachine} that the
- * other one may implement, {@code query(Context, C)}, {@code topic}, {@code nextTimer}, {@code onTimer}, {@code
- * sessionEnded} and {@code digest} too.
+ * Implemented by a {@link StateMachine} that delegates to another, for example to measure or check it, so that {@link
+ * PaxosNode#reader} can find the wrapped one. A wrapper must forward every {@link StateMachine} method that the
+ * delegate may implement, including {@code query(Context, C)}, {@code topic}, {@code nextTimer}, {@code onTimer},
+ * {@code sessionEnded} and {@code digest}.
  */
 public interface StateMachineWrapper {
 
     /**
-     * {@return the state machine behind this one; may be a wrapper too} Asked on the thread that executes commands,
-     * whenever something is read, once when the node starts, and once by whoever calls {@link PaxosNode#reader}, for
-     * the class only. So it may be another one each time, of the same class.
+     * {@return the wrapped state machine, which may itself be a wrapper} This method is called on the apply thread for
+     * every read. It is also called once at startup and, only to check the class, once on the thread that calls {@link
+     * PaxosNode#reader}. It may return a different instance of the same class each time.
      */
     StateMachine<?, ?> wrapped();
 }

@@ -9,14 +9,15 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the state machine of a node, which it hands to the function that reads; got from {@link PaxosNode#reader}. Nobody else then needs
- * to hold the state machine, and nobody reads it by mistake while a command changes it.
+ * Reads a node's state machine by passing it to a query function. Obtain a reader from {@link PaxosNode#reader}. The
+ * application then needs no reference to the state machine, and cannot accidentally read it while a command is
+ * modifying it.
  *
- * <p><b>Threads.</b> May be called from any thread, and does not wait. The function runs on the thread that executes commands ({@code
- * paxos-ID-apply}), between two of them: it must be quick, and change nothing. What it returns is used on other threads, so it must not
- * be a part of the state that later commands change: return a number or a copy, not the map itself.
+ * <p><b>Threading.</b> The methods may be called from any thread and do not block. The query runs on the apply thread
+ * ({@code paxos-ID-apply}) between two commands, so it must be fast and must not modify the state. Its result is used
+ * on other threads and must not share data that later commands modify: return a number or a copy, not the map itself.
  *
- * @param <S> the state machine's class
+ * @param <S> the type of the state machine
  */
 public final class StateReader<S> {
     private final PaxosNode<?, ?> node;
@@ -27,16 +28,16 @@ public final class StateReader<S> {
         this.node = node;
         this.outermost = outermost;
         this.type = type;
-        state(); // to fail at once
+        state(); // fails fast if the type is wrong
     }
 
     /**
-     * Reads, with the deadline of {@link Timing#callDeadline}.
+     * Reads the state machine, with the default timeout {@link Timing#callDeadline}.
      *
-     * @param consistency how fresh it must be
-     * @param query reads the state machine that it is given
-     * @param <T> what it finds
-     * @return what it found; see {@link #read(Consistency, Function, Duration)}
+     * @param consistency the consistency level
+     * @param query computes the result from the state machine
+     * @param <T> the type of the result
+     * @return a future as described for {@link #read(Consistency, Function, Duration)}
      */
     public <T> CompletableFuture<T> read(Consistency consistency, Function<? super S, ? extends T> query) {
         Objects.requireNonNull(query, "query");
@@ -44,14 +45,16 @@ public final class StateReader<S> {
     }
 
     /**
-     * Reads, on any member.
+     * Reads the state machine. This works on any member.
      *
-     * @param consistency how fresh it must be; with {@link Consistency#LEASE} the query may run twice, the lease having ended meanwhile
-     * @param query reads the state machine that it is given
-     * @param deadline how long the caller waits
-     * @param <T> what it finds
-     * @return what it found, or what the query threw; or {@link PaxosException.Overloaded} at once, {@link
-     *     PaxosException.Unavailable} or {@link PaxosException.NodeStopped}
+     * @param consistency the consistency level; with {@link Consistency#LEASE}, the query may run twice if the lease
+     *     expires during the read
+     * @param query computes the result from the state machine
+     * @param deadline the request timeout
+     * @param <T> the type of the result
+     * @return a future for the query's result. It fails with the exception that the query threw, with {@link
+     *     PaxosException.Overloaded} (immediately), with {@link PaxosException.Unavailable} or with {@link
+     *     PaxosException.NodeStopped}
      * @throws IllegalArgumentException if the deadline is not positive
      */
     public <T> CompletableFuture<T> read(
@@ -61,12 +64,12 @@ public final class StateReader<S> {
     }
 
     /**
-     * Reads, with the deadline of {@link Timing#callDeadline}.
+     * Reads the state machine, with the default timeout {@link Timing#callDeadline}.
      *
-     * @param freshness how fresh it must be
-     * @param query reads the state machine that it is given
-     * @param <T> what it finds
-     * @return what it found; see {@link #read(Consistency, Function, Duration)}
+     * @param freshness the freshness requirement
+     * @param query computes the result from the state machine
+     * @param <T> the type of the result
+     * @return a future as described for {@link #read(Consistency, Function, Duration)}
      */
     public <T> CompletableFuture<T> read(Freshness freshness, Function<? super S, ? extends T> query) {
         Objects.requireNonNull(query, "query");
@@ -74,14 +77,14 @@ public final class StateReader<S> {
     }
 
     /**
-     * Reads, on any member.
+     * Reads the state machine. This works on any member.
      *
-     * @param freshness how fresh it must be; with {@link Consistency#LEASE} the query may run twice, the lease having
-     *     ended meanwhile
-     * @param query reads the state machine that it is given
-     * @param deadline how long the caller waits
-     * @param <T> what it finds
-     * @return as {@link #read(Consistency, Function, Duration)}
+     * @param freshness the freshness requirement; with {@link Consistency#LEASE}, the query may run twice if the lease
+     *     expires during the read
+     * @param query computes the result from the state machine
+     * @param deadline the request timeout
+     * @param <T> the type of the result
+     * @return a future as described for {@link #read(Consistency, Function, Duration)}
      * @throws IllegalArgumentException if the deadline is not positive
      */
     public <T> CompletableFuture<T> read(
@@ -91,14 +94,13 @@ public final class StateReader<S> {
     }
 
     /**
-     * Reads what depends on the time of the log: whether a lock has expired, for instance. With the deadline of {@link
-     * Timing#callDeadline}.
+     * Reads state that depends on the log time, such as whether a lock has expired. The read uses the default timeout
+     * {@link Timing#callDeadline}.
      *
-     * @param freshness how fresh it must be
-     * @param query reads the state machine that it is given, and is told the last slot that was executed and the log's
-     *     time
-     * @param <T> what it finds
-     * @return what it found; see {@link #read(Freshness, Function, Duration)}
+     * @param freshness the freshness requirement
+     * @param query computes the result from the state machine and a context with the last applied slot and the log time
+     * @param <T> the type of the result
+     * @return a future as described for {@link #read(Freshness, Function, Duration)}
      */
     public <T> CompletableFuture<T> readAt(
             Freshness freshness, BiFunction<? super S, ? super StateMachine.Context, ? extends T> query) {
@@ -107,18 +109,18 @@ public final class StateReader<S> {
     }
 
     /**
-     * Tells somebody what a function finds now, and again each time when it finds something else, as this member
-     * executes commands. The newest is always told; those in between may be passed over. It is asked again after every
-     * command, or after several: make it quick.
+     * Notifies a listener of the current result of a query, and again whenever the result changes as this member
+     * applies commands. The latest result is always delivered, but intermediate results may be skipped. The query is
+     * re-evaluated after every command or every few commands, so it must be fast.
      *
-     * <p>Both functions run on the thread that executes commands. If one throws, the watch ends, and the error is
-     * logged. When the node stops, nothing more is told.
+     * <p>Both functions run on the apply thread. If either throws, the watch ends and the error is logged.
+     * Notifications end when the node stops.
      *
-     * @param query reads the state machine that it is given; what it finds is compared by {@code equals}, so it must
-     *     not be a part of the state that later commands change
-     * @param listener is told
-     * @param <T> what it finds
-     * @return ends it
+     * @param query computes the result from the state machine. Results are compared with {@code equals}, so they must
+     *     not share data that later commands modify
+     * @param listener receives the results
+     * @param <T> the type of the result
+     * @return the watch, which can be closed to end the notifications
      */
     public <T> Watch watch(Function<? super S, ? extends T> query, Consumer<? super T> listener) {
         Objects.requireNonNull(query, "query");
@@ -126,7 +128,7 @@ public final class StateReader<S> {
         return node.<T>watch(() -> query.apply(state()), listener);
     }
 
-    /** Looked for each time, since a wrapper may put another in the place of the one that it has. */
+    /** Looks up the state machine on every call, because a wrapper may replace its delegate. */
     private S state() {
         StringBuilder found = new StringBuilder();
         for (StateMachine<?, ?> machine = outermost; machine != null; machine = behind(machine)) {

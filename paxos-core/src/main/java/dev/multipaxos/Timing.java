@@ -5,54 +5,58 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The times that a node runs with. They may differ between members, though there is seldom a reason. Change one with the {@code
- * with} methods; {@link PaxosNode.Builder#start} checks all rules at once.
+ * The intervals and timeouts of a node. They may differ between members, although that is rarely useful. Change one
+ * with the {@code with} methods. {@link PaxosNode.Builder#start} validates all of them together.
  *
- * @param tick how often the clock of the protocol advances, 1 ms to 1 s, by default 10 ms; the other times are rounded up to
- *     it. Shorter costs wake-ups, longer makes the others coarse
- * @param heartbeat how often an idle leader says that it is alive, and how soon a lost message is sent again; at least a
- *     tick, at most 1 minute, by default 50 ms. Shorter costs messages, longer delays what was lost
- * @param election T: a follower that hears no leader for a random time in [T, 2T) campaigns. At least 4 × {@code heartbeat},
- *     at most 10 minutes, by default 250 ms. Shorter means a shorter gap when a leader dies, and elections without need when
- *     a machine or a collector pauses that long. While one election follows the other T grows, up to eight times as long,
- *     and comes back by itself
- * @param callDeadline how long a call may take when it is not told otherwise, 1 ms to 1 day, by default 10 s. Shorter: more
- *     calls end without an answer. Longer: more of them wait while there is no leader
- * @param lease how long a lease a leader asks for with every heartbeat, for reads of {@link Consistency#LEASE}; zero, the
- *     default: none. At least 2 × {@code heartbeat} and at most {@code election}. Mostly as long as {@code election}, which
- *     makes no failover longer, and the same on every member: none grants a longer one than its own. At a start a member
- *     takes part in no election for so long, or for as long as those that it may have granted before. What the members'
- *     clocks must be for it: {@link #LEASE_MARGIN}, {@link Consistency#LEASE}
+ * @param tick the interval at which the protocol's clock advances; the other durations are rounded up to whole ticks. 1
+ *     ms to 1 s, default 10 ms. A shorter tick causes more wake-ups, and a longer one makes the other durations coarser
+ * @param heartbeat the heartbeat interval of an idle leader, which is also the delay before a lost message is resent.
+ *     One tick to 1 minute, default 50 ms. A shorter interval sends more messages, and a longer one delays
+ *     retransmission
+ * @param election the election timeout T. A follower starts an election when it has not heard from a leader for a
+ *     random time in [T, 2T). 4 × {@code heartbeat} to 10 minutes, default 250 ms. A shorter timeout speeds up
+ *     failover, but causes needless elections when a machine or its garbage collector pauses for that long. During
+ *     repeated elections, T grows up to eightfold and later shrinks again automatically
+ * @param callDeadline the default request timeout. 1 ms to 1 day, default 10 s. With a shorter timeout, more requests
+ *     end without a result. With a longer one, more requests wait while there is no leader
+ * @param lease the duration of the lease that the leader requests with every heartbeat, for {@link Consistency#LEASE}
+ *     reads. Zero (the default) disables leases; otherwise 2 × {@code heartbeat} to {@code election}. Usually set it to
+ *     {@code election}, which does not slow down failover, and use the same value on every member, because no member
+ *     grants a longer lease than its own setting. After startup, a member stays out of elections for this long, or for
+ *     the duration of the leases that it may have granted before. See {@link #LEASE_MARGIN} and {@link
+ *     Consistency#LEASE} for the clock requirements
  */
 public record Timing(Duration tick, Duration heartbeat, Duration election, Duration callDeadline, Duration lease) {
 
-    /**
-     * A difference of the rates of two clocks that does leases no harm: one part in a hundred. They bear more, {@link #LEASE_MARGIN}.
-     */
+    /** A difference in clock rates that is harmless to leases: 1%. Leases tolerate more; see {@link #LEASE_MARGIN}. */
     public static final double LEASE_DRIFT = 0.01;
 
     /**
-     * The part of a lease on which a leader does not rely, because its clock may be slower than a granter's: a fifth. Leases hold as long as
-     * the rates of any two members' monotonic clocks differ by no more than that. Whoever corrects the time changes these rates, perhaps one
-     * member's up and another's down: ntpd by 0.05 %, chrony by 8.3 % unless it is told otherwise, and Linux allows 10 %.
+     * The fraction of a lease (20%) that the leader does not rely on, because its clock may be slower than a grantor's.
+     * Leases are safe as long as the rates of any two members' monotonic clocks differ by no more than this. Time
+     * synchronization changes these rates, possibly in opposite directions on two members: ntpd by 0.05% and chrony by
+     * 8.3% by default, and Linux allows 10%.
      */
     public static final double LEASE_MARGIN = 0.2;
 
     /**
-     * How long a session lives without a command, in log time: 60 s. It is part of what is replicated, the same on every
-     * member, and so no setting.
+     * The time after which a session without commands expires: 60 s of log time. It affects the replicated state and
+     * must be the same on every member, so it is not configurable.
      */
     public static final Duration SESSION_TIMEOUT = Duration.ofSeconds(60);
 
     /**
-     * Takes all times by their positions.
+     * Creates the settings from positional arguments.
      *
-     * @deprecated begin with {@link #defaults} and change what you need with the {@code with} methods
+     * @deprecated start with {@link #defaults} and use the {@code with} methods
      */
     @Deprecated(since = "0.1")
     public Timing {}
 
-    /** {@return tick 10 ms, heartbeat 50 ms, election 250 ms, call deadline 10 s: safe on most networks} */
+    /**
+     * {@return the default settings, which are safe on most networks} The tick is 10 ms, the heartbeat interval 50 ms,
+     * the election timeout 250 ms and the request timeout 10 s.
+     */
     public static Timing defaults() {
         return new Timing(
                 Duration.ofMillis(10),
@@ -62,72 +66,75 @@ public record Timing(Duration tick, Duration heartbeat, Duration election, Durat
                 Duration.ZERO);
     }
 
-    /** {@return tick 10 ms, heartbeat 20 ms, election 120 ms: for machines in one room that do not pause} */
+    /**
+     * {@return settings for machines on a local network that do not pause} The tick is 10 ms, the heartbeat interval 20
+     * ms and the election timeout 120 ms.
+     */
     public static Timing lan() {
         return defaults().withHeartbeat(Duration.ofMillis(20)).withElection(Duration.ofMillis(120));
     }
 
     /**
-     * Changes the tick.
+     * Sets the tick interval.
      *
-     * @param tick the new tick
-     * @return the changed copy
+     * @param tick the interval
+     * @return the modified copy
      */
     public Timing withTick(Duration tick) {
         return new Timing(tick, heartbeat, election, callDeadline, lease);
     }
 
     /**
-     * Changes the heartbeat.
+     * Sets the heartbeat interval.
      *
-     * @param heartbeat the new interval
-     * @return the changed copy
+     * @param heartbeat the interval
+     * @return the modified copy
      */
     public Timing withHeartbeat(Duration heartbeat) {
         return new Timing(tick, heartbeat, election, callDeadline, lease);
     }
 
     /**
-     * Changes the election time.
+     * Sets the election timeout.
      *
-     * @param election the new time
-     * @return the changed copy
+     * @param election the timeout
+     * @return the modified copy
      */
     public Timing withElection(Duration election) {
         return new Timing(tick, heartbeat, election, callDeadline, lease);
     }
 
     /**
-     * Changes the deadline of calls that name none.
+     * Sets the timeout of requests that do not specify one.
      *
-     * @param callDeadline the new deadline
-     * @return the changed copy
+     * @param callDeadline the timeout
+     * @return the modified copy
      */
     public Timing withCallDeadline(Duration callDeadline) {
         return new Timing(tick, heartbeat, election, callDeadline, lease);
     }
 
     /**
-     * Changes the lease.
+     * Sets the lease duration.
      *
-     * @param lease the new length; zero for none
-     * @return the changed copy
+     * @param lease the duration, or zero to disable leases
+     * @return the modified copy
      */
     public Timing withLease(Duration lease) {
         return new Timing(tick, heartbeat, election, callDeadline, lease);
     }
 
-    /** {@return for how long a leader relies on a lease: for all but {@link #LEASE_MARGIN} of it} */
+    /** {@return how long a leader relies on a lease: its duration less {@link #LEASE_MARGIN}} */
     public Duration leaseUse() {
         return Duration.ofNanos((long) (lease.toNanos() * (1 - LEASE_MARGIN)));
     }
 
-    /** {@return the heartbeat in ticks, rounded up} */
+    /** {@return the heartbeat interval in ticks, rounded up} */
     public int heartbeatTicks() {
         return ticks(heartbeat);
     }
 
-    /** {@return the election time in ticks, rounded up} */
+    /** {@return the election timeout in ticks, rounded up} */
     public int electionTicks() {
         return ticks(election);
     }
@@ -138,9 +145,9 @@ public record Timing(Duration tick, Duration heartbeat, Duration election, Durat
     }
 
     /**
-     * Finds everything that is wrong.
+     * Validates the settings.
      *
-     * @return one sentence each; empty if all is well
+     * @return one sentence per problem, or an empty list if the settings are valid
      */
     public List<String> problems() {
         List<String> problems = new ArrayList<>();

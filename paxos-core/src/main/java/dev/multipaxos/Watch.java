@@ -1,14 +1,14 @@
 package dev.multipaxos;
 
 /**
- * Tells somebody of each answer to a question that changes, until it is closed: {@link StateReader#watch} on a member,
- * {@code PaxosClient.watch} elsewhere.
+ * A subscription that notifies a listener whenever the result of a query changes, until it is closed. Create one with
+ * {@link StateReader#watch} on a member, or with {@code PaxosClient.watch} on a client.
  */
 public interface Watch extends AutoCloseable {
 
     /**
-     * Ends it. A call of the listener that is under way goes on. May be called from any thread, the listener's too, and
-     * does not wait.
+     * Ends the watch without blocking. A listener call in progress is not interrupted. This method may be called from
+     * any thread, including the listener's.
      */
     @Override
     void close();

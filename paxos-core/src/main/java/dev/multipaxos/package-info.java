@@ -1,4 +1,7 @@
-/** Replicates an application's state machine on every member of a cluster; start at {@link dev.multipaxos.PaxosNode}. */
+/**
+ * Replicates an application's state machine on every member of a cluster. The entry point is {@link
+ * dev.multipaxos.PaxosNode}.
+ */
 @NullMarked
 package dev.multipaxos;
 

@@ -7,14 +7,15 @@ import java.util.HexFormat;
 import java.util.Objects;
 
 /**
- * An immutable run of bytes inside an array, equal by content.
+ * An immutable range of bytes in an array, compared by content.
  *
- * <p>It wraps without copying: whoever hands an array over must not change it afterwards. (Not a {@link ByteBuffer}, whose
- * position is mutable, and not a Netty buffer, whose reference count would have to be kept by the protocol.)
+ * <p>Arrays are wrapped without copying, so the caller must not modify an array after passing it in. The library uses
+ * this class instead of {@link ByteBuffer}, whose position is mutable, and instead of Netty buffers, whose reference
+ * counts the protocol would have to manage.
  */
 public final class Bytes {
 
-    /** No bytes at all. */
+    /** The empty byte sequence. */
     public static final Bytes EMPTY = new Bytes(new byte[0], 0, 0);
 
     private final byte[] array;
@@ -28,23 +29,23 @@ public final class Bytes {
     }
 
     /**
-     * Wraps a whole array.
+     * Wraps an entire array.
      *
-     * @param array the bytes, not copied and from now on not changed
-     * @return the same bytes as a value
+     * @param array the array, which is not copied and must not be modified afterwards
+     * @return the wrapped bytes
      */
     public static Bytes wrap(byte[] array) {
         return array.length == 0 ? EMPTY : new Bytes(array, 0, array.length);
     }
 
     /**
-     * Wraps a part of an array.
+     * Wraps a range of an array.
      *
-     * @param array the bytes, not copied and from now on not changed
-     * @param offset where the part begins
-     * @param length its length in bytes
-     * @return the part as a value
-     * @throws IndexOutOfBoundsException if the part is not inside the array
+     * @param array the array, which is not copied and must not be modified afterwards
+     * @param offset the index at which the range starts
+     * @param length the length of the range, in bytes
+     * @return the wrapped bytes
+     * @throws IndexOutOfBoundsException if the range is not inside the array
      */
     public static Bytes wrap(byte[] array, int offset, int length) {
         Objects.checkFromIndexSize(offset, length, array.length);
@@ -52,16 +53,16 @@ public final class Bytes {
     }
 
     /**
-     * Encodes a text.
+     * Encodes a string as UTF-8.
      *
-     * @param text any text
-     * @return its UTF-8 encoding
+     * @param text the string
+     * @return the encoded bytes
      */
     public static Bytes utf8(String text) {
         return wrap(text.getBytes(StandardCharsets.UTF_8));
     }
 
-    /** {@return the array that holds these bytes, to be read only, from {@link #offset} on} */
+    /** {@return the backing array, in which the bytes start at {@link #offset}} The caller must not modify it. */
     public byte[] array() {
         return array;
     }
@@ -77,12 +78,12 @@ public final class Bytes {
     }
 
     /**
-     * Takes a part, without copying.
+     * Returns a subrange without copying.
      *
-     * @param from the first byte of the part
-     * @param count its length in bytes
-     * @return the part
-     * @throws IndexOutOfBoundsException if the part is not inside these bytes
+     * @param from the index at which the range starts
+     * @param count the length of the range, in bytes
+     * @return the subrange
+     * @throws IndexOutOfBoundsException if the range is not inside these bytes
      */
     public Bytes slice(int from, int count) {
         Objects.checkFromIndexSize(from, count, length);
@@ -99,7 +100,7 @@ public final class Bytes {
         return array[offset + Objects.checkIndex(index, length)];
     }
 
-    /** {@return a copy of the bytes in an array of their own} */
+    /** {@return a copy of the bytes in a new array} */
     public byte[] toArray() {
         return Arrays.copyOfRange(array, offset, offset + length);
     }

@@ -1,4 +1,7 @@
-/** One value type: immutable bytes. A leaf, so that neither the ports nor the protocol import each other. */
+/**
+ * Provides an immutable byte sequence. This is a leaf package, so that the service interfaces and the protocol can both
+ * use it without importing each other.
+ */
 @NullMarked
 package dev.multipaxos.bytes;
 
