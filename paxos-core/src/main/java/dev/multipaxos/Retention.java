@@ -12,7 +12,7 @@ import java.util.List;
  *
  * @param snapshotEveryBytes the growth of the journal, in bytes, after which the next snapshot is taken. Default 128
  *     MiB. A smaller value speeds up startup but writes more. With 0, snapshots are taken only on demand
- * @param keepBytes the minimum bytes of journal that are retained before a snapshot, so that lagging members can catch
+ * @param keepBytes the minimum bytes of journal to retain despite a snapshot, so that lagging members can catch
  *     up without a snapshot transfer. Default 64 MiB. A larger value uses more disk space
  * @param transferBytesPerSecond the rate at which a snapshot is sent to a member. At least 1 KiB/s, default 64 MiB/s. A
  *     higher rate lets the member recover sooner, but leaves less network and disk bandwidth for other work

@@ -11,8 +11,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The node's memory of what it promised and voted for ({@code docs/internals/protocol.md} §4 and §5). It answers everybody; whose vote
- * counts is the counter's business. Ballots only rise.
+ * The Paxos acceptor, which keeps the node's promises and votes ({@code docs/internals/protocol.md} §4 and §5). It
+ * responds to every node; the proposer decides whose votes count. The promised ballot never decreases.
  */
 final class Acceptor {
 
@@ -23,7 +23,7 @@ final class Acceptor {
 
     private Ballot promised; // never below the ballot of an entry in the log
 
-    // Votes of this turn, said together at its end; empty between turns.
+    // The votes of this turn, which are sent together at its end. Empty between turns.
     private SlotRanges voted = SlotRanges.EMPTY;
     private Ballot votedAt = Ballot.ZERO;
 
@@ -39,7 +39,9 @@ final class Acceptor {
         return promised;
     }
 
-    /** Answers from the present state, the first time and every other; from where the asker lacks something. */
+    /**
+     * Responds from the current state, to retries as to the first request, starting where the candidate's data ends.
+     */
     void onPrepare(int from, Prepare message, Effects effects) {
         if (message.ballot().isBelow(promised)) {
             effects.send(from, new Rejected(promised));
@@ -53,7 +55,8 @@ final class Acceptor {
         UnknownSlots unknown = log.unknown().within(Math.max(covered, learner.chosenUpTo() + 1), Long.MAX_VALUE);
         Answer answer = new Answer(from, message, effects);
         List<Unknown> before =
-                new ArrayList<>(); // what is lost since the last chunk: no chunk covers it, the next one names it
+                // ranges lost since the last chunk; no chunk covers them, and the next one lists them
+                new ArrayList<>();
         for (Unknown lost : unknown.ranges()) {
             if (covered < lost.first()) {
                 if (!answer.tell(covered, lost.first() - 1, before)) {
@@ -68,8 +71,9 @@ final class Acceptor {
     }
 
     /**
-     * Adds a range to those that it touches. More than fit into a message become one, at the highest ballot: that claims no slot as
-     * lost that is not, and no vote is higher.
+     * Adds a lost range to a list of adjacent ranges. Ranges that do not fit into a message are merged into the last
+     * one, with the highest ballot. The merged range still covers only lost slots, and its ballot still bounds every
+     * lost vote.
      */
     private static void name(Unknown lost, List<Unknown> before) {
         if (before.size() == Promise.UNKNOWN_MAX) {
@@ -81,8 +85,8 @@ final class Acceptor {
     }
 
     /**
-     * What a {@code Prepare} is told, chunk by chunk, and not more at once than every transport can hold: what it dropped of a longer
-     * answer would be missing again whenever it is asked for.
+     * The chunked response to a {@code Prepare}. Its size is limited to what every transport can buffer, because a
+     * transport would drop the same part of a longer response on every retry.
      */
     private final class Answer {
         private final int to;
@@ -96,7 +100,7 @@ final class Acceptor {
             this.effects = effects;
         }
 
-        /** Says what is held in a run of slots; false if there is more of it than is told at once. */
+        /** Sends the entries in a range of slots. Returns false if the response reached its size limit first. */
         boolean tell(long coveredFrom, long coveredTo, List<Unknown> unknown) {
             long covered = coveredFrom;
             List<Entry> chunk = new ArrayList<>();
@@ -143,7 +147,7 @@ final class Acceptor {
         }
     }
 
-    /** Judges a repeat like a first, against the present state. */
+    /** Handles a retransmission like a first request, against the current state. */
     void onAccept(int from, Accept message, Effects effects) {
         Ballot ballot = message.ballot();
         long slot = message.slot();
@@ -152,11 +156,11 @@ final class Acceptor {
             return;
         }
         if (slot <= log.base() || isOtherwiseChosen(slot, message.value())) {
-            vote(ballot, SlotRanges.EMPTY, effects); // the leader fetches the choice, and compares
+            vote(ballot, SlotRanges.EMPTY, effects); // the leader fetches the chosen value and compares it
             return;
         }
         if (slot > log.end()) {
-            return; // never grow to a number off the wire; the watermark tells that there is something to fetch
+            return; // never grow the log to a slot number from the network; the watermark triggers catch-up
         }
         if (log.isVotedAt(slot, ballot)) {
             Invariants.oneValuePerBallot(slot, ballot, log.value(slot), message.value());
@@ -168,7 +172,7 @@ final class Acceptor {
         vote(ballot, SlotRanges.of(slot, slot), effects);
     }
 
-    /** Whether {@link #onAccept} would have something new to remember. */
+    /** Returns whether {@link #onAccept} would store a new vote. */
     boolean wouldStore(Accept message) {
         return !message.ballot().isBelow(promised)
                 && message.slot() > log.base()
@@ -178,8 +182,9 @@ final class Acceptor {
     }
 
     /**
-     * Whether another value is chosen there. That is no proof of disagreement: who learned a choice knows nothing of its
-     * ballot, and a leader of an older ballot may have proposed, and still be sending, what was never chosen.
+     * Returns whether a different value is chosen in the slot. That does not prove disagreement: a node that learned a
+     * chosen value does not know its ballot, and a leader with an older ballot may still be sending a value that was
+     * never chosen.
      */
     private boolean isOtherwiseChosen(long slot, Value value) {
         return log.isChosen(slot) && !log.value(slot).equals(value);
@@ -199,12 +204,12 @@ final class Acceptor {
         }
     }
 
-    /** Says the votes of the turn, all in one message; the node's own, as leader, to itself. */
+    /** Sends the votes of this turn in one message. A leader sends its own votes to itself. */
     void endTurn(Effects effects) {
         if (votedAt.equals(Ballot.ZERO)) {
             return;
         }
-        learner.recordChosenUpTo(effects); // rides with the votes for nothing
+        learner.recordChosenUpTo(effects); // shares the fsync of the votes
         effects.send(votedAt.node(), new Accepted(votedAt, voted, learner.chosenUpTo()));
         voted = SlotRanges.EMPTY;
         votedAt = Ballot.ZERO;

@@ -1,9 +1,9 @@
 package dev.multipaxos.core;
 
 /**
- * Whom a change of the members waits for, before it is proposed.
+ * The node that a membership change is waiting for before it can be proposed.
  *
- * @param node the node
- * @param slots how many slots it still lacks; 0 if it has to answer first
+ * @param node the node id
+ * @param slots the number of slots that the node still lacks, or 0 if it has yet to respond
  */
 public record Awaited(int node, long slots) {}

@@ -3,11 +3,11 @@ package dev.multipaxos.core;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The number of one leader's term: totally ordered, first by round, then by node. A node uses one ballot for all its roles
- * and never the same ballot in two lives.
+ * Identifies one leader's term. Ballots are totally ordered, first by round and then by node. A node uses one ballot
+ * for all its roles, and never reuses a ballot after a restart.
  *
- * @param round counts up; 0 only in {@link #ZERO}
- * @param node who leads in it; 0 only in {@link #ZERO}
+ * @param round an increasing counter; 0 only in {@link #ZERO}
+ * @param node the node that leads at this ballot; 0 only in {@link #ZERO}
  */
 public record Ballot(long round, int node) implements Comparable<Ballot> {
 
@@ -15,9 +15,9 @@ public record Ballot(long round, int node) implements Comparable<Ballot> {
     public static final Ballot ZERO = new Ballot(0, 0);
 
     /**
-     * Checks the numbers.
+     * Validates the components.
      *
-     * @throws IllegalArgumentException if one is negative, or only one of them is 0
+     * @throws IllegalArgumentException if either is negative, or exactly one of them is 0
      */
     public Ballot {
         if (round < 0 || node < 0 || (round == 0) != (node == 0)) {
@@ -32,26 +32,29 @@ public record Ballot(long round, int node) implements Comparable<Ballot> {
     }
 
     /**
-     * Tells whether this ballot is strictly lower.
+     * Checks whether this ballot is strictly lower than another.
      *
-     * @param other the other
-     * @return true if this is lower
+     * @param other the other ballot
+     * @return true if this ballot is lower
      */
     public boolean isBelow(Ballot other) {
         return compareTo(other) < 0;
     }
 
     /**
-     * Finds the higher of two.
+     * Returns the higher of this ballot and another.
      *
-     * @param other the other
-     * @return the higher one
+     * @param other the other ballot
+     * @return the higher ballot
      */
     public Ballot max(Ballot other) {
         return isBelow(other) ? other : this;
     }
 
-    /** Written out, as every slot is compared many times: what a record brings is slow until it is compiled. */
+    /**
+     * Compares the fields explicitly. This runs many times per slot, and a record's generated method is slow until it
+     * is JIT-compiled.
+     */
     @Override
     public boolean equals(@Nullable Object other) {
         return other instanceof Ballot that && round == that.round && node == that.node;

@@ -3,7 +3,10 @@ package dev.multipaxos.core;
 import java.util.Arrays;
 import java.util.List;
 
-/** A number for each seat ({@link Members}), the same for all of which nothing was said. Seats may be added at any time. */
+/**
+ * One number per seat (member index, see {@link Members}), with a default for seats that were never set. Seats may be
+ * added at any time.
+ */
 final class BySeat {
 
     private final long nothing;
@@ -19,7 +22,7 @@ final class BySeat {
         return seat < numbers.length ? numbers[seat] : nothing;
     }
 
-    /** Only ever rises. */
+    /** Sets the seat's number if the new one is higher. */
     void raise(int seat, long number) {
         if (number > of(seat)) {
             set(seat, number);
@@ -45,7 +48,7 @@ final class BySeat {
         Arrays.fill(numbers, nothing);
     }
 
-    /** The highest of all. */
+    /** Returns the highest number of any seat. */
     long max() {
         long max = nothing;
         for (long number : numbers) {
@@ -54,7 +57,7 @@ final class BySeat {
         return max;
     }
 
-    /** The lowest among some seats, of which there is at least one. */
+    /** Returns the lowest number in a non-empty set of seats. */
     long min(long seats) {
         long min = Long.MAX_VALUE;
         for (long left = seats; left != 0; left &= left - 1) {
@@ -63,7 +66,7 @@ final class BySeat {
         return min;
     }
 
-    /** The seats whose number is at least this one. */
+    /** Returns the set of seats whose number is at least the given one. */
     long atLeast(long number) {
         long seats = 0;
         for (int seat = 0; seat < numbers.length; seat++) {

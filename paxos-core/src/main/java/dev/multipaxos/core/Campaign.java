@@ -6,8 +6,8 @@ import dev.multipaxos.core.Message.TakeOver;
 import java.util.List;
 
 /**
- * How a node comes to lead, goes on leading, and gives it up: what has to be done, by all roles, when a tick or an answer has brought it
- * there. {@link Election} knows how far it is. Nothing in here decides what is safe. Owned by its {@link Replica}.
+ * Coordinates all roles when a tick or a response makes the node acquire, keep or give up leadership. {@link Election}
+ * tracks the current phase. No safety decision is made here. An instance is owned by its {@link Replica}.
  */
 final class Campaign {
 
@@ -63,7 +63,7 @@ final class Campaign {
                 }
             }
             case PRE_VOTING -> {
-                prepareIfPreVoted(effects); // first: a new question would begin to wait for the fetch once more
+                prepareIfPreVoted(effects); // first, because a new pre-vote would restart the wait for catch-up
                 if (election.phase() == Election.Phase.PRE_VOTING) {
                     if (election.isDue()) {
                         preVote(effects);
@@ -115,7 +115,7 @@ final class Campaign {
 
     private void preVote(Effects effects) {
         if (lease.bars(self)) {
-            return; // at another tick
+            return; // retried on a later tick
         }
         election.preVote(election.nextBallot(acceptor.promised()));
         askForPreVotes(effects);
@@ -132,10 +132,11 @@ final class Campaign {
     }
 
     /**
-     * A candidate that is behind fetches first, for a while: it would only have to do so as leader. One that rebuilds its state
-     * machine does not lead at all: it may be alone in knowing that something is chosen, and not know what, and as leader it
-     * would ask nobody; another one asks for it. One that is no member asks, too, since the answers say what there is to fetch; it does not
-     * lead.
+     * Starts phase 1 once the pre-vote is won. A lagging candidate first catches up for a limited time, since it would
+     * have to do so as leader anyway. A node that is rebuilding its state machine never leads: it may be the only one
+     * to know that a slot is chosen without knowing the value, and as leader it would not ask for that slot, whereas
+     * another leader does. A non-member also requests pre-votes, because the responses show what it has to fetch, but
+     * it never leads.
      */
     void prepareIfPreVoted(Effects effects) {
         if (election.phase() == Election.Phase.PRE_VOTING
@@ -149,7 +150,7 @@ final class Campaign {
         }
     }
 
-    /** A leader has given its ballot up for this node, which asks nobody whether a leader is wanted. */
+    /** Campaigns without a pre-vote, because the leader has given up its ballot in favor of this node. */
     void takeOver(Ballot givenUp, Effects effects) {
         lease.release(givenUp);
         if (election.mayLead() && !givenUp.equals(election.released())) {
@@ -158,7 +159,10 @@ final class Campaign {
         }
     }
 
-    /** The last thing that is said at a ballot. Others have been told all that was chosen before. */
+    /**
+     * Completes a leadership transfer. This is the last message at the ballot, and the other members have already been
+     * notified of all chosen slots.
+     */
     void handOver(Effects effects) {
         int heir = handingOver.heir();
         if (heir != 0) {
@@ -168,7 +172,7 @@ final class Campaign {
         }
     }
 
-    /** Taking leadership proposes nothing in a fresh slot. */
+    /** Becomes leader once elected. This proposes nothing in a new slot. */
     void leadIfElected(Effects effects) {
         if (election.phase() == Election.Phase.PREPARING && proposer.isElected()) {
             election.lead(proposer.ballot());
@@ -176,7 +180,7 @@ final class Campaign {
         }
     }
 
-    /** Brings news, or opens a round of reads. */
+    /** Sends heartbeats to announce chosen slots or to start a read round. */
     void sendHeartbeats(Effects effects) {
         sendHeartbeats(0, effects);
     }
@@ -194,7 +198,7 @@ final class Campaign {
         }
     }
 
-    /** Gives the ballot up; it is never used again. */
+    /** Gives up the ballot, which is never used again. */
     void stepDown(Effects effects) {
         proposer.abandon();
         election.follow();

@@ -6,18 +6,18 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Fetches chosen values from whoever has them, in bounded chunks, and serves them ({@code docs/internals/protocol.md} §6). Two runs of slots may
- * be missing: those that follow the chosen prefix, and, while the state machine is rebuilt, those that the disk has lost below
- * the base. Neither waits for the other.
+ * Fetches chosen values in bounded chunks from any member that has them, and serves such requests ({@code
+ * docs/internals/protocol.md} §6). Two ranges of slots may be missing: the slots after the chosen prefix and, while the
+ * state machine is being rebuilt, the slots below the base that the disk has lost. The two are fetched independently.
  */
 final class CatchUp {
 
     /**
-     * Everything, as a value.
+     * The complete state as an immutable value.
      *
-     * @param chosenUpTo for each seat, the longest chosen prefix that was spoken of from it
-     * @param above what follows the chosen prefix
-     * @param lost what has to be executed once more
+     * @param chosenUpTo for each seat, the longest chosen prefix that it has reported
+     * @param above the fetch of the slots after the chosen prefix
+     * @param lost the fetch of the lost slots that must be applied again
      */
     record State(List<Long> chosenUpTo, Fetch.State above, Fetch.State lost) implements ReplicaState.Part {}
 
@@ -41,34 +41,34 @@ final class CatchUp {
         this.lost = new Fetch(parameters.heartbeatTicks(), parameters.electionTicks());
     }
 
-    /** A member spoke of its chosen prefix. */
+    /** Records the chosen prefix that a member reported. */
     void note(int node, long prefix) {
-        if (node != self) { // which knows of choices whose values it may have lost
+        if (node != self) { // this node may have lost the values of slots that it knows to be chosen
             chosenUpTo.raise(members.seatOf(node), prefix);
         }
     }
 
-    /** The longest chosen prefix that anybody else spoke of. */
+    /** Returns the longest chosen prefix that another node has reported. */
     long known() {
         return chosenUpTo.max();
     }
 
-    /** What was said from a seat counts no more. */
+    /** Discards everything that the seat has reported. */
     void forget(int seat) {
         chosenUpTo.forget(seat);
     }
 
-    /** How far a node has said that it knows what is chosen. */
+    /** Returns the chosen prefix that the seat has reported. */
     long knownOf(int seat) {
         return chosenUpTo.of(seat);
     }
 
-    /** The end of what is there. */
+    /** Returns the last slot before the range that is missing. */
     private long prefix(Fetch fetch) {
         return fetch == lost ? learner.handedOut() : learner.chosenUpTo();
     }
 
-    /** The last slot that could be taken. */
+    /** Returns the last slot that this fetch can accept. */
     private long end(Fetch fetch) {
         return fetch == lost ? log.base() : log.end();
     }
@@ -77,13 +77,19 @@ final class CatchUp {
         return prefix(fetch) < (fetch == lost ? log.base() : known());
     }
 
-    /** What follows a loss stays in memory until that is mended, so no more than the budget is fetched of it. */
+    /**
+     * Slots after a lost range stay in memory until the range is repaired, so they are only fetched up to the memory
+     * budget.
+     */
     private boolean hasRoom(Fetch fetch) {
         boolean piles = fetch == above && learner.isRebuilding();
         return prefix(fetch) < end(fetch) && !(piles && log.bytes() > parameters.retainedBytesMax());
     }
 
-    /** Waits for a heartbeat, since what is missing is mostly on its way; then asks, each time somebody else. */
+    /**
+     * Waits one heartbeat interval, since missing slots are usually in flight, then requests them from each member in
+     * turn.
+     */
     void onTick(Effects effects) {
         onTick(above, effects);
         onTick(lost, effects);
@@ -98,8 +104,8 @@ final class CatchUp {
     }
 
     /**
-     * There may be room for more slots than before. Where the last answer filled the ring, the same member is asked for more at
-     * once, though not for a few slots at a time.
+     * Called when the ring may have more free capacity. If the last response filled the ring, this immediately requests
+     * more from the same member, but avoids requests for only a few slots.
      */
     void onRoom(Effects effects) {
         long missing = known() - prefix(above);
@@ -124,8 +130,9 @@ final class CatchUp {
     }
 
     /**
-     * The last slot that a member may have, as far as is known here. What follows a loss mostly lies on this node's own disk. And those who
-     * spoke of a choice may have lost it, while one that has it never spoke of it: followers say nothing to each other.
+     * Returns the last slot that a member may have, as far as this node knows. The slots after a lost range are usually
+     * on this node's own disk. Members that reported a slot as chosen may have lost it, while a member that has it may
+     * never have reported it, because followers do not report to each other.
      */
     private long reach(Fetch fetch, int seat) {
         if (members.node(seat) == self) {
@@ -134,7 +141,7 @@ final class CatchUp {
         return fetch.isInVain() ? known() : chosenUpTo.of(seat);
     }
 
-    /** Asks for what is missing up to the next slot whose choice is known here. */
+    /** Requests the missing slots up to the next slot that this node knows to be chosen. */
     private void ask(Fetch fetch, int seat, Effects effects) {
         long first = prefix(fetch) + 1;
         fetch.ask(seat, first);
@@ -147,8 +154,8 @@ final class CatchUp {
     }
 
     /**
-     * Serves at once what is in memory, and the rest from the journal. Where much is chosen, memory has moved on by the
-     * time that the journal has answered: who got only one of the two would never have all.
+     * Serves the slots in memory immediately, and the rest from the journal. Under load, slots leave memory while the
+     * journal is being read, so a requester that was served from only one of the two would never catch up.
      */
     void onRequest(int from, CatchUpRequest message, Effects effects) {
         long first = message.fromSlot();
@@ -174,7 +181,7 @@ final class CatchUp {
         reply(from, first, values, effects);
     }
 
-    /** Says what memory or the journal holds, chunk by chunk. */
+    /** Sends values from memory or from the journal, in chunks. */
     void reply(int to, long fromSlot, List<Value> values, Effects effects) {
         int said = 0;
         long bytes = 0;
@@ -194,13 +201,16 @@ final class CatchUp {
         effects.send(to, new CatchUpReply(fromSlot, values, learner.chosenUpTo(), more));
     }
 
-    /** The values of a reply were learned; where they helped, the same member is asked for more at once. */
+    /**
+     * Called after the values of a reply were learned. If they made progress, immediately requests more from the same
+     * member.
+     */
     void onLearned(int from, CatchUpReply reply, Effects effects) {
         Fetch fetch = learner.isRebuilding() && reply.fromSlot() <= log.base() ? lost : above;
         long last = reply.fromSlot() + reply.values().size() - 1;
         boolean helped = fetch.askedFrom() >= reply.fromSlot() && fetch.askedFrom() <= last && prefix(fetch) >= last;
         int seat = members.seatOf(from);
-        if (helped && reply.more() && prefix(fetch) == last) { // else a later part has overtaken this one
+        if (helped && reply.more() && prefix(fetch) == last) { // otherwise a later part has overtaken this one
             fetch.goOn(last + 1);
         } else if (helped && isBehind(fetch) && hasRoom(fetch) && reach(fetch, seat) > prefix(fetch)) {
             ask(fetch, seat, effects);

@@ -4,19 +4,19 @@ import dev.multipaxos.core.Message.Holds;
 import java.util.List;
 
 /**
- * Drops from memory what is not needed there ({@code docs/internals/protocol.md} §6): what all members hold, and, over the budget, what
- * this node holds durably and has executed. The disk keeps it.
+ * Evicts slots from memory ({@code docs/internals/protocol.md} §6). It evicts the slots that all members hold and, when
+ * memory is over budget, those that this node has stored durably and applied. Evicted slots remain on disk.
  */
 final class Compaction {
 
     /**
-     * Everything, as a value.
+     * The complete state as an immutable value.
      *
-     * @param holds for each seat, the prefix that was said to be held there
-     * @param clearedUpTo the prefix that every member holds and this node has executed
-     * @param countdown ticks until this node says again what it holds
-     * @param owedFrom the last slot before those that are executed, or will be, and on no disk of this node
-     * @param owedUpTo the last of those, until a snapshot holds them; 0 if there are none
+     * @param holds for each seat, the prefix that it has reported holding
+     * @param clearedUpTo the prefix that every member holds and this node has applied
+     * @param countdown the ticks until this node next reports the prefix that it holds
+     * @param owedFrom the last slot before the range that is, or will be, applied but is not on this node's disk
+     * @param owedUpTo the last slot of that range, until a snapshot covers it; 0 if there is no such range
      */
     record State(List<Long> holds, long clearedUpTo, int countdown, long owedFrom, long owedUpTo)
             implements ReplicaState.Part {}
@@ -26,10 +26,10 @@ final class Compaction {
     private final Members members;
     private final ReplicatedLog log;
     private final Learner learner;
-    private final BySeat holds; // this node's own entry came back through its disk
-    private long clearedUpTo; // at most what this node has executed; never falls within a life
+    private final BySeat holds; // this node's own entry is only updated once it is durable
+    private long clearedUpTo; // at most the last applied slot; never decreases between restarts
     private int countdown;
-    private long owedFrom; // above it, and up to owedUpTo, the disk has lost what the state machine gets from others
+    private long owedFrom; // the disk has lost (owedFrom, owedUpTo], which is fetched from other members
     private long owedUpTo;
 
     Compaction(int self, Parameters parameters, Members members, ReplicatedLog log, Learner learner) {
@@ -52,8 +52,8 @@ final class Compaction {
     }
 
     /**
-     * Says what this node holds, to the leader and through its own disk to itself, until everybody is known to hold it; and in any case while
-     * the leader has to know it, since other members have come to decide.
+     * Reports the prefix that this node holds, to the leader and, through the disk, to itself. It does so until all
+     * members are known to hold the prefix, and always during a membership change, when the leader needs to know it.
      */
     void onTick(int leader, Effects effects) {
         if (--countdown > 0) {
@@ -73,11 +73,11 @@ final class Compaction {
     }
 
     /**
-     * Where much is chosen between two heartbeats, memory would be full before the next one. So a node whose ring is
-     * more than half full says what it holds at once, after each eighth of a ring that it has executed; and one that is
-     * crowded, whenever it has executed something.
+     * Under load, memory would fill up between two heartbeats. So a node whose ring is more than half full reports its
+     * prefix to itself each time it has applied an eighth of a ring. A node that is over its memory limit does so
+     * whenever it has applied a slot.
      *
-     * @param before what it had executed
+     * @param before the last applied slot before this call
      */
     void onExecuted(long before, Effects effects) {
         long now = learner.executed();
@@ -88,7 +88,7 @@ final class Compaction {
         }
     }
 
-    /** It comes back when it is durable, and then slots may leave memory. */
+    /** The message is delivered once the prefix is durable, and the slots may then be evicted. */
     private void sayToItself(long executed, Effects effects) {
         if (learner.recordedUpTo() < executed) {
             learner.recordChosenUpTo(effects);
@@ -106,22 +106,24 @@ final class Compaction {
         holds.raise(members.seatOf(from), message.upTo());
     }
 
-    /** The seats from which it was said that this prefix is held. */
+    /** Returns the seats that have reported holding this prefix. */
     long holding(long prefix) {
         return holds.atLeast(prefix);
     }
 
-    /** What was said from a seat counts no more. */
+    /** Discards everything that the seat has reported. */
     void forget(int seat) {
         holds.forget(seat);
     }
 
-    /** How much of a prefix that this node has executed is on its disk, too. */
+    /** Returns how much of a prefix that this node has applied is also on its disk. */
     private long durable(long prefix) {
         return owedUpTo == 0 ? prefix : Math.min(prefix, owedFrom);
     }
 
-    /** A durable snapshot stands for the slots up to this one. That everybody holds them is not said by that. */
+    /**
+     * Records that a durable snapshot covers the slots up to this one. That does not imply that all members hold them.
+     */
     void onSnapshot(long upTo) {
         if (upTo >= owedUpTo) {
             owedFrom = 0;
@@ -131,24 +133,24 @@ final class Compaction {
         }
     }
 
-    /** A durable snapshot that came from another member took the place of the log up to this slot. */
+    /** Records that a durable snapshot from another member has replaced the log up to this slot. */
     void install(long upTo) {
         onSnapshot(upTo);
         holds.raise(members.seatOf(self), upTo);
     }
 
-    /** A leader finds out what everybody holds. */
+    /** On the leader, clears the prefix that all members hold. */
     void clearAsLeader() {
         onCleared(durable(holds.min(members.needed())));
     }
 
-    /** Everybody holds this prefix; this node clears what it has itself executed of it. */
+    /** Clears the part that this node has applied of a prefix that all members hold. */
     void onCleared(long upTo) {
         clearedUpTo = Math.max(clearedUpTo, Math.min(upTo, learner.executed()));
         drop();
     }
 
-    /** Lets slots leave memory, never one that this node could not read back from its own disk. */
+    /** Evicts slots from memory, but never one that this node could not read back from its own disk. */
     void drop() {
         long held = Math.min(holdsOf(self), learner.executed());
         while (log.base() < held && (log.base() < clearedUpTo || isOverBudget())) {
@@ -157,16 +159,16 @@ final class Compaction {
     }
 
     /**
-     * Whether memory holds more than it should, and some of that leaves soon: what is executed, once it is durable, or
-     * what follows choices that the disk has lost, once others have sent these.
+     * Returns whether memory is over its limit and some of it will be freed soon: applied slots once they are durable,
+     * or the slots after a lost range once other members have sent that range.
      */
     private boolean isCrowded() {
         return log.bytes() > parameters.memoryBytesMax() && learner.executed() != log.base();
     }
 
     /**
-     * Whether a vote for another slot has to wait for memory. That is so, too, where the sender knows choices that this
-     * node has to fetch: nothing that follows them can leave before they are here.
+     * Returns whether a vote for another slot must wait for memory. That is also the case if this node still has to
+     * fetch slots that the sender knows to be chosen, because no later slot can be evicted before they arrive.
      */
     boolean isTooFullFor(Message.Accept accept) {
         long next = learner.chosenUpTo() + 1;
@@ -174,7 +176,7 @@ final class Compaction {
         return isCrowded() || (lacks && log.bytes() > parameters.retainedBytesMax());
     }
 
-    /** Lets all slots leave memory that may, and sees to it that the other executed ones may soon. */
+    /** Evicts all slots that can be evicted now, and makes the other applied slots evictable soon. */
     void shed(Effects effects) {
         long done = learner.executed();
         sayToItself(done, effects);

@@ -10,38 +10,38 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
- * Who decides about a slot. Members are kept in ascending order, and a set of members is a {@code long} with one bit for each:
- * bit {@code i} stands for {@code members[i]}.
+ * The members and quorums that decide a slot. Members are kept in ascending order, and a set of members is a {@code
+ * long} in which bit {@code i} represents {@code members[i]}.
  *
- * <p>Either all members have a zone, or none has. If they have, a zone votes when more than half of its members do, and the quorums are
- * numbers of zones ({@code docs/internals/membership.md} §6).
+ * <p>Either all members have a zone or none has. With zones, a zone votes when more than half of its members do, and
+ * quorum sizes count zones ({@code docs/internals/membership.md} §6).
  */
 public final class Configuration {
 
-    /** The most members that a group can have. */
+    /** The maximum number of members in a group. */
     public static final int MEMBERS_MAX = 64;
 
     private final int[] members;
-    private final long[] storages; // by member; 0 where the log does not say it
-    private final String[] zones; // by member; empty, all of them, where members are counted one by one
+    private final long[] storages; // by member; 0 if the log does not record it
+    private final String[] zones; // by member; all empty if quorums count individual members
     private final List<Long> sets; // the members of each zone
     private final Quorums quorums;
 
     /**
-     * Makes a configuration in which every member votes, with whichever storage it was founded.
+     * Creates a configuration in which every member votes, with the storage that it was bootstrapped with.
      *
-     * @param quorums the quorum system, for as many voters as there are members
-     * @param members the node ids, positive, each once, in any order
+     * @param quorums the quorum system, with one voter per member
+     * @param members the node ids, positive and distinct, in any order
      */
     public Configuration(Quorums quorums, int... members) {
         this(quorums, IntStream.of(members).mapToObj(node -> new Voter(node, 0)).toList());
     }
 
     /**
-     * Makes a configuration in which every member votes.
+     * Creates a configuration in which every member votes.
      *
-     * @param quorums the quorum system, for as many voters as there are members, or zones if these have some
-     * @param voters the members, their node ids positive, each once, in any order
+     * @param quorums the quorum system, with one voter per member, or per zone if the members have zones
+     * @param voters the members, with positive and distinct node ids, in any order
      */
     public Configuration(Quorums quorums, List<Voter> voters) {
         this.members = voters.stream().mapToInt(Voter::node).sorted().toArray();
@@ -75,35 +75,35 @@ public final class Configuration {
     }
 
     /**
-     * Makes a configuration with majority quorums.
+     * Creates a configuration with majority quorums.
      *
-     * @param members the node ids, positive, each once, in any order
+     * @param members the node ids, positive and distinct, in any order
      * @return the configuration
      */
     public static Configuration majority(int... members) {
         return new Configuration(Quorums.majority(members.length), members);
     }
 
-    /** {@return how many members there are} */
+    /** {@return the number of members} */
     public int size() {
         return members.length;
     }
 
     /**
-     * Reads a member.
+     * Returns the member at an index.
      *
-     * @param index its index, in ascending order of ids
-     * @return its node id
+     * @param index the index, in ascending order of ids
+     * @return the member's node id
      */
     public int member(int index) {
         return members[index];
     }
 
     /**
-     * Reads which storage a member has.
+     * Returns a member's storage id.
      *
      * @param node a node id
-     * @return its storage; 0 if the log does not say it, or if it is no member
+     * @return the storage id, or 0 if the log does not record it or the node is not a member
      */
     public long storage(int node) {
         int index = indexOf(node);
@@ -122,23 +122,25 @@ public final class Configuration {
         return IntStream.of(members).boxed().collect(Collectors.toCollection(TreeSet::new));
     }
 
-    /** {@return whether members have zones, and these are counted} */
+    /** {@return whether the members have zones, in which case quorums count zones} */
     public boolean hasZones() {
         return !zones[0].isEmpty();
     }
 
     /**
-     * Reads in which zone a member is.
+     * Returns a member's zone.
      *
      * @param node a node id
-     * @return its zone; empty if it has none, or if it is no member
+     * @return the zone, or an empty string if the node has none or is not a member
      */
     public String zone(int node) {
         int index = indexOf(node);
         return index < 0 ? "" : zones[index];
     }
 
-    /** The members of each zone, as sets in which a member has the given bit; empty if there are no zones. */
+    /**
+     * Returns the members of each zone as a bit set, using the given bit for each member. Empty if there are no zones.
+     */
     List<Long> zones(IntToLongFunction bit) {
         TreeMap<String, Long> all = new TreeMap<>();
         for (int i = 0; hasZones() && i < members.length; i++) {
@@ -147,36 +149,36 @@ public final class Configuration {
         return List.copyOf(all.values());
     }
 
-    /** {@return how many of the members decide, or how many of their zones} */
+    /** {@return the quorum sizes, in members or in zones} */
     public Quorums quorums() {
         return quorums;
     }
 
     /**
-     * Finds a member.
+     * Returns the index of a member.
      *
      * @param node a node id
-     * @return its index, or a negative number if it is no member
+     * @return the index, or a negative number if the node is not a member
      */
     public int indexOf(int node) {
         return Arrays.binarySearch(members, node);
     }
 
     /**
-     * Tells whether a node is a member.
+     * Checks whether a node is a member.
      *
      * @param node a node id
-     * @return true if it is
+     * @return true if the node is a member
      */
     public boolean contains(int node) {
         return indexOf(node) >= 0;
     }
 
     /**
-     * Makes the set that holds one node.
+     * Returns the set that contains only the given node.
      *
      * @param node a node id
-     * @return its bit, or no bit if it is no member
+     * @return the node's bit, or 0 if it is not a member
      */
     public long bit(int node) {
         int index = indexOf(node);
@@ -184,10 +186,10 @@ public final class Configuration {
     }
 
     /**
-     * Tells whether a set of voters may elect a leader for a slot of this configuration.
+     * Checks whether a set of voters can elect a leader for a slot of this configuration.
      *
-     * @param votes the set
-     * @return true if every phase-2 quorum meets it
+     * @param votes the set of voters
+     * @return true if the set intersects every phase-2 quorum
      */
     public boolean isPhase1Quorum(long votes) {
         if (hasZones()) {
@@ -197,10 +199,10 @@ public final class Configuration {
     }
 
     /**
-     * Tells whether a set of voters chooses a value in a slot of this configuration.
+     * Checks whether a set of voters can choose a value in a slot of this configuration.
      *
-     * @param votes the set
-     * @return true if it does
+     * @param votes the set of voters
+     * @return true if the set is a phase-2 quorum
      */
     public boolean isPhase2Quorum(long votes) {
         if (hasZones()) {

@@ -6,17 +6,20 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a restart sees: all that was appended and is on the disk. A crash keeps this part of {@link ReplicaState}, the rest
- * is gone.
+ * The hard state of a replica: everything that was appended and has reached the disk. This part of {@link ReplicaState}
+ * survives a crash, and the rest is lost.
  *
- * @param promised nothing below is accepted or promised
- * @param executed whoever restarts a replica from this has a state machine that executed the slots up to here. It is {@code base},
- *     unless the disk has lost chosen values or the snapshot that stood for them: then others have to give them once more
- * @param base slots up to here are chosen and out of memory
+ * @param promised the promised ballot; no lower ballot is accepted or promised
+ * @param executed the last slot that the state machine has applied when a replica restarts from this state. It equals
+ *     {@code base} unless the disk has lost chosen values or the snapshot that covered them, which other members must
+ *     then send again
+ * @param base the end of the prefix that is chosen and no longer in memory
  * @param chosenUpTo the last {@link Record.ChosenUpTo}, at least {@code base}
- * @param entries what is held above {@code base}, ascending; {@code chosen} where a {@link Record.Chosen} says so
- * @param unknown the slots above {@code chosenUpTo} of which the disk has lost what it held; ascending, in none of them an entry
- * @param register what the log says of the members up to {@code executed}; null: as it was founded
+ * @param entries the entries above {@code base} in ascending order, marked {@code chosen} if there is a {@link
+ *     Record.Chosen} for them
+ * @param unknown the ranges above {@code chosenUpTo} whose contents the disk has lost, in ascending order; they contain
+ *     no entry
+ * @param register the membership state as of {@code executed}, or null for the initial membership
  */
 public record Durable(
         Ballot promised,
@@ -27,13 +30,13 @@ public record Durable(
         List<Unknown> unknown,
         @Nullable Register register) {
 
-    /** A disk on which nothing was written yet. */
+    /** The state of an empty disk. */
     public static final Durable EMPTY = new Durable(Ballot.ZERO, 0, 0, List.of());
 
     /**
-     * Checks that the parts fit together.
+     * Checks that the components are consistent.
      *
-     * @throws InvariantViolation if the journal they come from contradicts itself
+     * @throws InvariantViolation if the journal that they come from contradicts itself
      */
     public Durable {
         entries = List.copyOf(entries);
@@ -62,14 +65,14 @@ public record Durable(
     }
 
     /**
-     * What a restart sees where the members are the founders.
+     * Creates the state of a replica that still has the initial membership.
      *
-     * @param promised as above
-     * @param executed as above
-     * @param base as above
-     * @param chosenUpTo as above
-     * @param entries as above
-     * @param unknown as above
+     * @param promised the promised ballot
+     * @param executed the last applied slot
+     * @param base the end of the prefix that is chosen and no longer in memory
+     * @param chosenUpTo the end of the recorded chosen prefix
+     * @param entries the entries above {@code base}, in ascending order
+     * @param unknown the ranges whose contents the disk has lost
      */
     public Durable(
             Ballot promised, long executed, long base, long chosenUpTo, List<Entry> entries, List<Unknown> unknown) {
@@ -77,23 +80,23 @@ public record Durable(
     }
 
     /**
-     * What a restart sees of a disk that has lost nothing.
+     * Creates the state of a replica whose disk has lost nothing.
      *
-     * @param promised nothing below is accepted or promised
-     * @param base slots up to here are chosen, executed and out of memory
+     * @param promised the promised ballot; no lower ballot is accepted or promised
+     * @param base the end of the prefix that is chosen, applied and no longer in memory
      * @param chosenUpTo the last {@link Record.ChosenUpTo}, at least {@code base}
-     * @param entries what is held above {@code base}, ascending
+     * @param entries the entries above {@code base}, in ascending order
      */
     public Durable(Ballot promised, long base, long chosenUpTo, List<Entry> entries) {
         this(promised, base, base, chosenUpTo, entries, List.of());
     }
 
-    /** {@return whether chosen values have to come from others before the state machine is where the log is} */
+    /** {@return whether the state machine needs chosen values from other members to catch up with the local log} */
     public boolean isRebuilding() {
         return executed < base;
     }
 
-    /** How many slots a log needs to hold all of it. */
+    /** Returns the number of slots that a log needs to hold all entries. */
     long span() {
         return entries.isEmpty() ? 0 : entries.get(entries.size() - 1).slot() - base;
     }

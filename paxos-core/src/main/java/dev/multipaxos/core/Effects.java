@@ -1,29 +1,30 @@
 package dev.multipaxos.core;
 
 /**
- * What a {@link Replica} wants done. Called during a step, in order; an implementation must not call the replica back from
- * inside one of these methods.
+ * The actions that a {@link Replica} requests. The methods are called in order during a step, and must not call back
+ * into the replica.
  */
 public interface Effects {
 
     /**
-     * Sends a message. A {@link Message.Binding} leaves only when every record appended before is durable; any other leaves
-     * at once.
+     * Sends a message. A {@link Message.Binding} is held until all previously appended records are durable. Any other
+     * message is sent immediately.
      *
-     * @param to the receiver; a message to the replica itself comes back as {@link Input.Received}
-     * @param message what to say
+     * @param to the receiver; a message to the replica itself is delivered as {@link Input.Received}
+     * @param message the message
      */
     void send(int to, Message message);
 
     /**
-     * Writes a record behind all earlier ones. It need not be durable before something waits for it.
+     * Appends a record after all earlier ones. It does not have to be durable until something waits for it.
      *
      * @param record the record
      */
     void append(Record record);
 
     /**
-     * A slot is chosen and it is its turn: slots come 1, 2, 3 … with no gap. Answered, in time, by {@link Input.Executed}.
+     * Applies the next chosen slot. Slots arrive in order, without gaps. The driver later responds with {@link
+     * Input.Executed}.
      *
      * @param slot the slot
      * @param value the chosen value
@@ -31,28 +32,30 @@ public interface Effects {
     void execute(long slot, Value value);
 
     /**
-     * A read may run as soon as the state machine has executed this slot.
+     * Reports that a read may run as soon as the state machine has applied a slot.
      *
-     * @param token the read
+     * @param token identifies the read
      * @param slot the slot
      */
     void readReady(long token, long slot);
 
     /**
-     * A read cannot be served here: this replica does not lead, or stopped to lead before it knew.
+     * Reports that a read cannot be served, because this replica is not the leader or lost leadership before confirming
+     * the read.
      *
-     * @param token the read
+     * @param token identifies the read
      */
     void readRefused(long token);
 
     /**
-     * A peer wants chosen values that are no longer in memory. Answered by {@link Input.LogRead}, or not at all; the peer
-     * asks again.
+     * Reads chosen values that are no longer in memory, for a peer. The driver responds with {@link Input.LogRead} or
+     * not at all, in which case the peer retries.
      *
      * @param to the peer
-     * @param fromSlot the first slot wanted
-     * @param toSlot the last slot wanted; all of them are chosen
-     * @param maxBytes about how many payload bytes fit into the answer; at least one value is sent whatever its size
+     * @param fromSlot the first requested slot
+     * @param toSlot the last requested slot; all slots in the range are chosen
+     * @param maxBytes the approximate maximum payload of the response; at least one value is sent regardless of its
+     *     size
      */
     void readLog(int to, long fromSlot, long toSlot, int maxBytes);
 }

@@ -4,12 +4,13 @@ import dev.multipaxos.core.Message.PreVote;
 import dev.multipaxos.core.Message.PreVoteReply;
 
 /**
- * Decides <i>when</i> a node campaigns and when it stops to lead ({@code docs/internals/protocol.md} §5). Only liveness depends on it: with a
- * hostile one the group may stand still, but it cannot disagree. Time is counted in ticks, downwards.
+ * Decides <i>when</i> a node campaigns and when it steps down ({@code docs/internals/protocol.md} §5). Only liveness
+ * depends on this class: arbitrary behavior here can stall the group but cannot make it disagree. Timers count down in
+ * ticks, and T is the election timeout.
  */
 final class Election {
 
-    /** How far a campaign has come. */
+    /** The phase of a campaign. */
     enum Phase {
         FOLLOWING,
         PRE_VOTING,
@@ -18,24 +19,24 @@ final class Election {
     }
 
     /**
-     * Everything, as a value.
+     * The complete state as an immutable value.
      *
-     * @param phase how far a campaign has come
-     * @param leader the highest ballot that a live leader spoke at
+     * @param leader the highest ballot received from a live leader
      * @param seenRound the highest round seen in any ballot
-     * @param attempt how many campaigns this node began since it last heard a leader
-     * @param preVoted the ballot that pre-votes are asked for, {@link Ballot#ZERO} unless pre-voting
-     * @param granted who granted the pre-vote
-     * @param heard whom a leader heard since its last heartbeat
-     * @param patience ticks until the leader counts as silent, for answers to pre-votes
-     * @param countdown ticks until this node campaigns (again), or as leader gives up for want of a quorum
-     * @param fetching ticks that a candidate or leader that lacks chosen values still waits for them
-     * @param heartbeat ticks until a leader's next heartbeat, or a candidate's next repeat
-     * @param checkedAt a leader's chosen prefix when it last grew, or when nothing was lacking
+     * @param attempt the number of campaigns that this node has started since it last heard from a leader
+     * @param preVoted the ballot of the current pre-vote, or {@link Ballot#ZERO} in other phases
+     * @param granted the seats that granted the pre-vote
+     * @param heard the seats that the leader has heard from since its last heartbeat
+     * @param patience the ticks until the leader counts as silent when responding to pre-votes
+     * @param countdown the ticks until this node next campaigns or, as leader, steps down for lack of a quorum
+     * @param fetching the ticks for which a candidate or leader still waits for missing chosen values
+     * @param heartbeat the ticks until a leader's next heartbeat or a candidate's next retransmission
+     * @param checkedAt the leader's chosen prefix when it last grew or when no value was missing
      * @param mayLead whether this node may campaign
-     * @param unrest ticks until the elections of late are forgotten
+     * @param unrest the ticks until recent elections stop counting toward the growth of T
      * @param ownRound the round of this node's last election
-     * @param released the ballot whose leader has handed over to this node, {@link Ballot#ZERO} unless it campaigns for that
+     * @param released the ballot whose leader transferred leadership to this node, or {@link Ballot#ZERO} if this
+     *     campaign is not a transfer
      */
     record State(
             Phase phase,
@@ -56,9 +57,15 @@ final class Election {
             Ballot released)
             implements ReplicaState.Part {}
 
-    /** An election is remembered for so many times T: long enough for a busy machine to have another one meanwhile. */
+    /**
+     * How long an election counts as recent, in multiples of T. This is long enough for a busy machine to have another
+     * one.
+     */
     private static final int REMEMBERED = 32;
-    /** So many that are remembered leave T as it is: a leader has failed, and perhaps two nodes campaigned at once. */
+    /**
+     * The number of recent elections that do not increase T: a leader failed, and two nodes may have campaigned
+     * together.
+     */
     private static final int USUAL = 2;
 
     private final int self;
@@ -79,7 +86,7 @@ final class Election {
     private int heartbeat;
     private long checkedAt;
     private boolean mayLead = true;
-    private long unrest; // each election adds to it, each tick takes from it
+    private long unrest; // increased by each election, decreased by each tick
     private long ownRound;
     private Ballot released = Ballot.ZERO;
 
@@ -91,7 +98,10 @@ final class Election {
         this.countdown = timeout();
     }
 
-    /** Who decides about the first slot that is not known to be chosen: they elect, and are needed to lead. */
+    /**
+     * Returns the voters of the first slot that is not known to be chosen. A leader needs them to be elected and to
+     * stay leader.
+     */
     private Electorate electorate() {
         return members.of(learner.chosenUpTo() + 1);
     }
@@ -100,7 +110,7 @@ final class Election {
         return phase;
     }
 
-    /** Who leads, as far as is known; 0 if nobody was heard lately. */
+    /** Returns the known leader, or 0 if none was heard from recently. */
     int leader() {
         if (phase == Phase.LEADING) {
             return self;
@@ -109,8 +119,8 @@ final class Election {
     }
 
     /**
-     * T, and more while one election follows the other: each of them makes work, and a busy machine does not get
-     * quicker by another leader. It comes back to T by itself.
+     * Returns T, extended during repeated elections, because each election adds load and a new leader does not speed up
+     * a busy machine. The extension decays over time.
      */
     private int electionTicks() {
         long usual = (long) USUAL * REMEMBERED * parameters.electionTicks();
@@ -122,7 +132,9 @@ final class Election {
         unrest = Math.min(unrest + one, (USUAL + parameters.electionGrowthMax() - 1) * one);
     }
 
-    /** T and a part of T that differs between nodes and attempts, but is the same for the same state. */
+    /**
+     * Returns T plus a jitter below T. The jitter differs between nodes and attempts, but is determined by the state.
+     */
     private int timeout() {
         int ticks = electionTicks();
         if (parameters.jitterSeed() == 0) {
@@ -135,8 +147,8 @@ final class Election {
     }
 
     /**
-     * A ballot was spoken of; a higher round than any before means another election, unless it is the first one. Who campaigns in the
-     * same round as this node has a part in the same election.
+     * Records a received ballot. A round higher than all earlier ones counts as another election, unless it is the
+     * first. A node that campaigns in the same round as this one is part of the same election.
      */
     void see(Ballot ballot) {
         if (ballot.round() > Math.max(seenRound, ownRound) && seenRound > 0 && ballot.node() != self) {
@@ -145,22 +157,22 @@ final class Election {
         seenRound = Math.max(seenRound, ballot.round());
     }
 
-    /** A leader has handed over to this ballot: no leader was missed, and T is as good as it was. */
+    /** Records a ballot that results from a leadership transfer. No leader timed out, so T does not grow. */
     void seeWanted(Ballot ballot) {
         seenRound = Math.max(seenRound, ballot.round());
     }
 
-    /** Whether anybody spoke of a later round than that of a ballot. */
+    /** Returns whether a round later than the ballot's has been seen. */
     boolean hasSeenAfter(Ballot ballot) {
         return seenRound > ballot.round();
     }
 
-    /** A ballot that this node never used, above everything that it promised or saw. */
+    /** Returns a ballot that this node has never used, higher than any that it has promised or seen. */
     Ballot nextBallot(Ballot promised) {
         return new Ballot(Math.max(promised.round(), seenRound) + 1, self);
     }
 
-    /** A live leader spoke. */
+    /** Records a message from a live leader. */
     void onLeader(Ballot ballot) {
         see(ballot);
         leader = leader.max(ballot);
@@ -169,12 +181,12 @@ final class Election {
         follow();
     }
 
-    /** The leader counts as silent, however lately it spoke. */
+    /** Treats the leader as silent, however recent its last message was. */
     void onLeaderLost() {
         patience = 0;
     }
 
-    /** Waits for a leader, from now on, for a random time. */
+    /** Becomes a follower and restarts the randomized election timer. */
     void follow() {
         phase = Phase.FOLLOWING;
         preVoted = Ballot.ZERO;
@@ -187,7 +199,10 @@ final class Election {
         countdown = timeout();
     }
 
-    /** The leader has given its ballot up for this node: that is as good as the pre-votes of all. */
+    /**
+     * Starts a campaign after the leader gave up its ballot for this node, which counts as a pre-vote from every
+     * member.
+     */
     void takeOver(Ballot ballot, Ballot givenUp) {
         preVote(ballot);
         granted = -1L;
@@ -198,7 +213,7 @@ final class Election {
         return released;
     }
 
-    /** Begins a campaign; nothing is promised or written by it. */
+    /** Starts a pre-vote, which promises and writes nothing. */
     void preVote(Ballot ballot) {
         phase = Phase.PRE_VOTING;
         attempt++;
@@ -213,7 +228,10 @@ final class Election {
         return electorate().isPhase1Quorum(granted);
     }
 
-    /** Begins an election; it is the first one if nothing was promised before. One that the leader wanted tells nothing of T. */
+    /**
+     * Starts an election. Neither the first election (no earlier promise) nor a leadership transfer counts toward the
+     * growth of T.
+     */
     void prepare(Ballot promised) {
         if (promised.round() > 0 && released.equals(Ballot.ZERO)) {
             remember();
@@ -227,7 +245,7 @@ final class Election {
         heartbeat = parameters.heartbeatTicks();
     }
 
-    /** A candidate was told something: as long as answers come, a long one may take its time. */
+    /** Restarts a candidate's timer, so that a long response does not time out while its chunks keep arriving. */
     void onAnswer() {
         if (phase == Phase.PREPARING) {
             countdown = timeout();
@@ -238,21 +256,23 @@ final class Election {
         phase = Phase.LEADING;
         released = Ballot.ZERO;
         leader = ballot;
-        patience = 0; // afterwards nobody is known to lead
+        patience = 0; // after stepping down, this node knows no leader
         attempt = 0;
-        heard |= members.bit(self); // whose promise elected it was heard, too, however often that comes
+        heard |= members.bit(self); // the members whose promises elected this node also count as heard
         countdown = electionTicks();
         fetching = parameters.electionTicks();
         heartbeat = parameters.heartbeatTicks();
     }
 
-    /** Says yes if this node hears no leader, and would promise the ballot: no lease bars it. */
+    /**
+     * Grants the pre-vote if this node hears from no leader, would promise the ballot, and is not barred by a lease.
+     */
     PreVoteReply answer(PreVote message, Ballot promised, long chosenUpTo, boolean barred) {
         boolean grants = phase != Phase.LEADING && patience == 0 && !barred && promised.isBelow(message.ballot());
         return new PreVoteReply(message.ballot(), grants, promised, chosenUpTo);
     }
 
-    /** Counts an answer; one that knows a higher ballot makes the next question ask for more. */
+    /** Counts a response. If it reports a higher ballot, the next pre-vote uses one above it. */
     void onPreVoteReply(int from, PreVoteReply message) {
         see(message.promised());
         if (phase == Phase.PRE_VOTING && message.ballot().equals(preVoted) && message.granted()) {
@@ -264,12 +284,15 @@ final class Election {
         return preVoted;
     }
 
-    /** The members that have not granted the pre-vote. */
+    /** Returns whether the node has granted the pre-vote. */
     boolean hasGranted(int node) {
         return (granted & members.bit(node)) != 0;
     }
 
-    /** Check-quorum: a member that still follows was heard; when a quorum was since the last heartbeat, T begins again. */
+    /**
+     * Check-quorum: records a response from a follower, and restarts the timer if a quorum has responded since the last
+     * heartbeat.
+     */
     void hear(int node) {
         heard |= members.bit(node);
         if (phase == Phase.LEADING && electorate().isPhase2Quorum(heard)) {
@@ -277,18 +300,17 @@ final class Election {
         }
     }
 
-    /** The seats that a leader heard since its last heartbeat. */
+    /** Returns the seats that the leader has heard from since its last heartbeat. */
     long heard() {
         return heard;
     }
 
-    /** What was said from a seat counts no more. */
+    /** Discards everything that the seat has reported. */
     void forget(int seat) {
         granted &= ~(1L << seat);
         heard &= ~(1L << seat);
     }
 
-    /** Lets a tick pass. */
     void onTick() {
         patience = Math.max(0, patience - 1);
         fetching = Math.max(0, fetching - 1);
@@ -297,12 +319,12 @@ final class Election {
         unrest = Math.max(0, unrest - 1);
     }
 
-    /** Whether the time for a campaign, or for the next one, has come. */
+    /** Returns whether it is time to start a campaign. */
     boolean isDue() {
         return countdown == 0;
     }
 
-    /** Whether this node is free to campaign. */
+    /** Returns whether this node may campaign. */
     boolean mayLead() {
         return mayLead;
     }
@@ -311,12 +333,12 @@ final class Election {
         mayLead = may;
     }
 
-    /** Whether a candidate that is behind has waited long enough. */
+    /** Returns whether a lagging candidate has waited long enough for catch-up. */
     boolean isDoneFetching() {
         return fetching == 0;
     }
 
-    /** Whether it is time to repeat what a leader or candidate says; if so, the next time is a heartbeat away. */
+    /** Returns whether a heartbeat or a candidate's retransmission is due, and if so restarts the heartbeat timer. */
     boolean takeHeartbeat() {
         if (heartbeat > 0) {
             return false;
@@ -327,8 +349,8 @@ final class Election {
     }
 
     /**
-     * Whether a leader must give up: it has not heard a quorum for T, or lacks a chosen value that it could not fetch for T.
-     * Campaigning again asks the living.
+     * Returns whether the leader must step down, because for T it has not heard from a quorum or has failed to fetch a
+     * missing chosen value. A new campaign then queries the members that are still alive.
      */
     boolean isLost(boolean mustFetch, long chosenUpTo) {
         if (!mustFetch || chosenUpTo > checkedAt) {

@@ -3,20 +3,20 @@ package dev.multipaxos.core;
 import java.util.List;
 
 /**
- * Who decides about some slots, by their seats ({@link Members}): whoever else is in a set of votes does not count.
+ * The voters for a range of slots, identified by seat ({@link Members}). Votes from other seats do not count.
  *
- * @param seats a bit for each of them
- * @param quorums how many of them decide, or how many of their zones
- * @param zones the seats of each zone; empty if members are counted one by one
+ * @param seats one bit per voter
+ * @param quorums the quorum sizes, in members or in zones
+ * @param zones the seats of each zone; empty if quorums count individual members
  */
 record Electorate(long seats, Quorums quorums, List<Long> zones) {
 
-    /** Members that are counted one by one. */
+    /** Creates an electorate without zones. */
     Electorate(long seats, Quorums quorums) {
         this(seats, quorums, List.of());
     }
 
-    /** In how many zones more than half of the members are in a set of votes ({@code docs/internals/membership.md} §6). */
+    /** Counts the zones in which more than half of the members have voted ({@code docs/internals/membership.md} §6). */
     static int count(List<Long> zones, long votes) {
         int count = 0;
         for (int i = 0; i < zones.size(); i++) {
@@ -26,7 +26,7 @@ record Electorate(long seats, Quorums quorums, List<Long> zones) {
         return count;
     }
 
-    /** Whether a set of votes may elect a leader for these slots: every phase-2 quorum meets it. */
+    /** Returns whether the votes can elect a leader for these slots, that is, intersect every phase-2 quorum. */
     boolean isPhase1Quorum(long votes) {
         if (!zones.isEmpty()) {
             return count(zones, votes) >= quorums.phase1();
@@ -34,7 +34,7 @@ record Electorate(long seats, Quorums quorums, List<Long> zones) {
         return Long.bitCount(votes & seats) >= quorums.phase1();
     }
 
-    /** Whether a set of votes chooses a value in one of these slots. */
+    /** Returns whether the votes choose a value in one of these slots. */
     boolean isPhase2Quorum(long votes) {
         if (!zones.isEmpty()) {
             return count(zones, votes) >= quorums.phase2();

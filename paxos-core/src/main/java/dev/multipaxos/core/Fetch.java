@@ -1,20 +1,23 @@
 package dev.multipaxos.core;
 
-/** One run of slots that is fetched from others: from where on, whom was asked, and when to ask again. */
+/**
+ * Tracks the fetch of one range of slots from other members: where it starts, which member was asked, and when to
+ * retry.
+ */
 final class Fetch {
 
     /**
-     * Everything, as a value.
+     * The complete state as an immutable value.
      *
-     * @param asked the seat asked last; -1 before the first
-     * @param askedFrom the first slot that was asked for last; 0 if nothing is missing
-     * @param patience ticks that a question has time
-     * @param countdown ticks until the next question
-     * @param questions how often that first slot was asked for
+     * @param asked the seat of the last request, or -1 before the first
+     * @param askedFrom the first slot of the last request, or 0 if nothing is missing
+     * @param patience the request timeout, in ticks
+     * @param countdown the ticks until the next request
+     * @param questions the number of requests for that first slot
      */
     record State(int asked, long askedFrom, int patience, int countdown, int questions) {}
 
-    /** Whoever is known to have something has been asked by then, and perhaps another one, too. */
+    /** After this many requests, a member that is known to have the slot has been asked, and possibly another one. */
     private static final int QUESTIONS_IN_VAIN = 2;
 
     private final int patienceMin;
@@ -40,17 +43,17 @@ final class Fetch {
         return askedFrom;
     }
 
-    /** Whether what was asked for last has come, and nothing was asked for since. */
+    /** Returns whether the last request was served and no other has been sent since. */
     boolean isAnswered(long prefix) {
         return asked >= 0 && askedFrom != 0 && askedFrom <= prefix;
     }
 
-    /** Whether those who were asked for the first slot that is missing do not seem to have it. */
+    /** Returns whether the members that were asked for the first missing slot appear not to have it. */
     boolean isInVain() {
         return questions >= QUESTIONS_IN_VAIN;
     }
 
-    /** Nothing is missing. */
+    /** Resets the fetch when nothing is missing. */
     void rest() {
         askedFrom = 0;
         questions = 0;
@@ -58,9 +61,9 @@ final class Fetch {
         countdown = patience;
     }
 
-    /** Lets a tick pass in which this is the first slot that is missing; says whether it is time to ask for it. */
+    /** Advances by one tick, given the first missing slot, and returns whether it is time to request that slot. */
     boolean isDue(long next) {
-        if (askedFrom != next) { // progress, or the first tick of being behind
+        if (askedFrom != next) { // progress was made, or this node has just started to lag
             askedFrom = next;
             questions = 0;
             countdown = patience;
@@ -72,7 +75,7 @@ final class Fetch {
         return false;
     }
 
-    /** A member is asked for what begins with this slot. */
+    /** Records a request to a member for the range that starts at this slot. */
     void ask(int seat, long next) {
         asked = seat;
         questions = Math.min(askedFrom == next ? questions + 1 : 1, QUESTIONS_IN_VAIN);
@@ -80,14 +83,17 @@ final class Fetch {
         countdown = patience;
     }
 
-    /** Another part of the answer, which begins with this slot, is on its way. */
+    /** Records that another part of the response, which starts at this slot, is in flight. */
     void goOn(long next) {
         askedFrom = next;
         questions = 1;
         countdown = patience;
     }
 
-    /** The same answer has come twice: the way is so long that the question was repeated too early. */
+    /**
+     * Doubles the timeout after a duplicate response, which shows that the request was retried before a round trip had
+     * passed.
+     */
     void onRepeated() {
         patience = Math.min(2 * patience, patienceMax);
     }

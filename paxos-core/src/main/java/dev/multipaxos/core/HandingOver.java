@@ -3,18 +3,19 @@ package dev.multipaxos.core;
 import java.util.List;
 
 /**
- * Gives leadership to another member, so that nobody has to miss a leader first ({@code docs/internals/protocol.md} §9). Nothing more is
- * proposed, and no read is answered by a lease; when all that is open is chosen, the member that is furthest is told to campaign. If that
- * takes too long, this node goes on to lead. Owned by its {@link Replica}.
+ * Transfers leadership to another member without waiting for an election timeout ({@code docs/internals/protocol.md}
+ * §9). The leader stops proposing and stops serving reads from its lease. Once all pending slots are chosen, it
+ * instructs the most up-to-date member to campaign. If that takes too long, this node resumes leading. An instance is
+ * owned by its {@link Replica}.
  */
 final class HandingOver {
 
     /**
-     * Everything, as a value.
+     * The complete state as an immutable value.
      *
-     * @param to who shall lead; 0: whoever is furthest
-     * @param except who cannot
-     * @param patience ticks until this node goes on to lead; 0 if leadership is not being handed over
+     * @param to the target, or 0 for the most up-to-date member
+     * @param except the members that cannot take over
+     * @param patience the ticks until this node resumes leading, or 0 if no transfer is in progress
      */
     record State(int to, List<Integer> except, int patience) implements ReplicaState.Part {}
 
@@ -50,7 +51,7 @@ final class HandingOver {
         return patience > 0;
     }
 
-    /** Begins, if it is not under way, and if anybody is there who could lead. */
+    /** Starts a transfer, unless one is in progress or no member is eligible. */
     void begin(int wanted, List<Integer> unable) {
         if (isUnderWay()) {
             return;
@@ -65,7 +66,7 @@ final class HandingOver {
         }
     }
 
-    /** It is over: somebody else leads, or this node goes on. */
+    /** Ends the transfer, because another member leads or this node resumes leading. */
     void abandon() {
         to = 0;
         except = List.of();
@@ -73,7 +74,7 @@ final class HandingOver {
         proposer.open();
     }
 
-    /** Lets a tick pass. {@return whether it was the last one, and this node goes on to lead} */
+    /** Advances by one tick. Returns whether the transfer has just timed out, so that this node resumes leading. */
     boolean onTick() {
         if (!isUnderWay() || --patience > 0) {
             return false;
@@ -82,7 +83,7 @@ final class HandingOver {
         return true;
     }
 
-    /** The seats of those who may lead then: members who decide about the next slot. */
+    /** Returns the seats of the eligible successors, which must be voters for the next slot. */
     private long heirs() {
         long heirs = members.of(learner.chosenUpTo() + 1).seats() & ~members.bit(self);
         for (int node : except) {
@@ -92,9 +93,10 @@ final class HandingOver {
     }
 
     /**
-     * Who is to lead now: of those that were heard since the last heartbeat, and are near, the one that is furthest.
+     * Selects the successor: the most up-to-date eligible member that has responded since the last heartbeat and lags
+     * by fewer than α slots.
      *
-     * @return 0 if it is too early
+     * @return the successor's id, or 0 if it is too early
      */
     int heir() {
         if (!isUnderWay() || !proposer.isRecovered() || proposer.slotIn() > learner.chosenUpTo() + 1) {

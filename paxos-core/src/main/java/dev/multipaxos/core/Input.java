@@ -3,22 +3,22 @@ package dev.multipaxos.core;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** What may happen to a {@link Replica}. */
+/** An input to a {@link Replica}. */
 public sealed interface Input {
 
     /**
-     * A message arrived, perhaps from the replica itself.
+     * A message has arrived, possibly from the replica itself.
      *
-     * @param from the node that sent it
-     * @param storage the storage with which it did; 0 if nobody asks for it
-     * @param message what it says
+     * @param from the sender
+     * @param storage the sender's storage id, or 0 if storage ids are not checked
+     * @param message the message
      */
     record Received(int from, long storage, Message message) implements Input {
         /**
-         * A message arrived, where nobody asks for storages.
+         * Creates the input without a storage id to check.
          *
-         * @param from the node that sent it
-         * @param message what it says
+         * @param from the sender
+         * @param message the message
          */
         public Received(int from, Message message) {
             this(from, 0, message);
@@ -26,26 +26,28 @@ public sealed interface Input {
     }
 
     /**
-     * A node can be reached of which the log may say nothing yet: whoever leads tells it how far the log is.
+     * A node that may not appear in the log yet has become reachable. The leader keeps it informed of the log's
+     * progress.
      *
      * @param node the node
-     * @param storage its storage
+     * @param storage the node's storage id
      */
     record Met(int node, long storage) implements Input {}
 
     /**
-     * The leader shall have the members changed, as soon as the new ones can take over. It forgets that when it stops to lead.
+     * Asks the leader to change the membership as soon as the new members are ready. The leader discards the request
+     * when it steps down.
      *
-     * @param wanted the change; null: none is wanted any more, though one that is in the log already is carried out
-     * @param unable who could keep no values for now, however well it answers; ascending
+     * @param wanted the change, or null to withdraw the request; a change that is already in the log still takes effect
+     * @param unable the nodes that currently cannot store values even though they may respond, in ascending order
      */
     record Change(Value.@Nullable Reconfigure wanted, List<Integer> unable) implements Input {
-        /** Freezes the list. */
+        /** Makes an immutable copy of the list. */
         public Change {
             unable = List.copyOf(unable);
         }
 
-        /** All are able. */
+        /** Creates a request in which all nodes can store values. */
         public Change(Value.@Nullable Reconfigure wanted) {
             this(wanted, List.of());
         }
@@ -55,7 +57,7 @@ public sealed interface Input {
     record Tick() implements Input {}
 
     /**
-     * The application wants this value in the log. Only while {@link Replica#openSlots} is positive.
+     * The application proposes a value. This input is only allowed while {@link Replica#openSlots} is positive.
      *
      * @param value the value
      */
@@ -69,46 +71,46 @@ public sealed interface Input {
     record Executed(long slot) implements Input {}
 
     /**
-     * A linearizable read wants to know after which slot it may run; answered by {@link Effects#readReady} or {@link
-     * Effects#readRefused}.
+     * Requests the slot after which a linearizable read may run. The replica responds with {@link Effects#readReady} or
+     * {@link Effects#readRefused}.
      *
-     * @param token the caller's name for the read
+     * @param token the caller's identifier for the read
      */
     record Read(long token) implements Input {}
 
     /**
-     * As {@link Read}, but any node can find out, without the leader. It is refused if that takes too long.
+     * Like {@link Read}, but works on any node and without the leader. The read is refused if it takes too long.
      *
-     * @param token the caller's name for the read; higher than all earlier ones, those of earlier lives of this node
-     *     too
+     * @param token the caller's identifier for the read, which must be higher than all earlier ones, including those
+     *     from before a restart
      */
     record QuorumRead(long token) implements Input {}
 
     /**
-     * What {@link Effects#readLog} asked for.
+     * The response to {@link Effects#readLog}.
      *
-     * @param to the node that wants the values
+     * @param to the node that requested the values
      * @param fromSlot the slot of the first value
-     * @param values chosen values of consecutive slots
+     * @param values the chosen values of consecutive slots
      */
     record LogRead(int to, long fromSlot, List<Value> values) implements Input {
-        /** Freezes the list. */
+        /** Makes an immutable copy of the list. */
         public LogRead {
             values = List.copyOf(values);
         }
     }
 
     /**
-     * A snapshot of the state machine came from another member. It is durable, and the state machine has been set to it.
+     * A snapshot from another member is durable, and the state machine has been restored from it.
      *
-     * @param upTo the last slot whose effects are in it
-     * @param register what the log says of the members up to there; null: as before
+     * @param upTo the last slot that the snapshot includes
+     * @param register the membership state as of that slot, or null if it is unchanged
      */
     record Installed(long upTo, @Nullable Register register) implements Input {
         /**
-         * A snapshot came from another member, and nothing has changed of the members.
+         * Creates the input for a snapshot that does not change the membership.
          *
-         * @param upTo the last slot whose effects are in it
+         * @param upTo the last slot that the snapshot includes
          */
         public Installed(long upTo) {
             this(upTo, null);
@@ -118,35 +120,36 @@ public sealed interface Input {
     /**
      * A snapshot that this node took of its own state machine is durable.
      *
-     * @param upTo the last slot whose effects are in it
+     * @param upTo the last slot that the snapshot includes
      */
     record Snapshotted(long upTo) implements Input {}
 
     /**
-     * Whether this node may campaign and lead; it may until told otherwise. A node that may not, because its disk is nearly
-     * full, say, gives leadership up at once, and goes on to vote, to promise and to answer. A restart forgets it.
+     * Sets whether this node may campaign and lead, which it may by default and after a restart. A node that may not,
+     * for example because its disk is nearly full, steps down immediately but continues to vote, promise and respond.
      *
-     * @param may whether it may
+     * @param may whether the node may lead
      */
     record MayLead(boolean may) implements Input {}
 
     /**
-     * The leader shall have another member lead, without a time in which nobody does. It takes no new values until it has, or until it gives up
-     * after T ({@link Replica#isHandingOver}). Asked of a node that does not lead it is forgotten.
+     * Asks the leader to transfer leadership without a leaderless interval. The leader accepts no new values until the
+     * transfer completes or times out after the election timeout ({@link Replica#isHandingOver}). Other nodes ignore
+     * this input.
      *
-     * @param to who shall lead; 0: whoever is furthest
-     * @param except who cannot take over, for what the core does not know
+     * @param to the target, or 0 for the most up-to-date member
+     * @param except the members that cannot take over, for reasons unknown to the core
      */
     record HandOver(int to, List<Integer> except) implements Input {
-        /** Freezes the list. */
+        /** Makes an immutable copy of the list. */
         public HandOver {
             except = List.copyOf(except);
         }
 
         /**
-         * Anybody may lead then.
+         * Creates a request that excludes no member.
          *
-         * @param to who shall lead; 0: whoever is furthest
+         * @param to the target, or 0 for the most up-to-date member
          */
         public HandOver(int to) {
             this(to, List.of());
@@ -154,37 +157,39 @@ public sealed interface Input {
     }
 
     /**
-     * The time, which the other inputs of a turn come behind: each of them had happened by then. Only leases need it.
+     * The current time. It precedes the other inputs of a turn, all of which had occurred by this time. Only leases use
+     * it.
      *
-     * @param nanos nanoseconds since this node was started, on its own clock, which never goes back
+     * @param nanos the nanoseconds since this node started, on its own monotonic clock
      */
     record Now(long nanos) implements Input {}
 
     /**
-     * An earlier life of this node may have granted leases: it promises nothing for so long, from now.
+     * This node may have granted leases before it restarted, so it must promise nothing for the given time from now.
      *
-     * @param nanos their length
+     * @param nanos the duration of those leases
      */
     record AwaitLeases(long nanos) implements Input {}
 
     /**
-     * The disk says that this node may have granted leases, so it may.
+     * Allows this node to grant leases, because its disk now records that it may have done so.
      *
-     * @param nanosMax their length at most
+     * @param nanosMax the maximum duration of a lease
      */
     record MayGrantLeases(long nanosMax) implements Input {}
 
     /**
-     * Whoever drives this replica has found out, by other means than its ticks, that the leader is gone. From now on it
-     * grants pre-votes. Told to a node that does not follow it is forgotten.
+     * The driver has detected, by means other than ticks, that the leader is gone. The replica grants pre-votes from
+     * now on. A node that is not a follower ignores this input.
      *
-     * @param campaigns whether it asks for pre-votes at once; else it leaves others their time
+     * @param campaigns whether the replica requests pre-votes immediately, instead of giving other members time to do
+     *     so
      */
     record LeaderLost(boolean campaigns) implements Input {}
 
     /**
-     * What is executed shall leave memory, whoever lacks it. Slots go once the disk says that they are chosen, so this
-     * is repeated while {@link Replica#isExecutedInMemory}.
+     * Evicts applied slots from memory, even if other members lack them. A slot is only evicted once the disk records
+     * it as chosen, so the driver repeats this input while {@link Replica#isExecutedInMemory} is true.
      */
     record Shed() implements Input {}
 }

@@ -1,16 +1,16 @@
 package dev.multipaxos.core;
 
 /**
- * Something that may never happen did: a broken disk, a foreign node with our name, or a bug. The group must stop on this
- * node; to go on would be to guess.
+ * Thrown when a protocol invariant is violated, because of a faulty disk, another node that uses this node's id, or a
+ * bug. The group must stop on this node, since it cannot continue safely.
  */
 public final class InvariantViolation extends RuntimeException {
     private static final long serialVersionUID = 1;
 
     /**
-     * Reports a violation.
+     * Creates an exception for a violation.
      *
-     * @param message slot, ballots and both values
+     * @param message describes the slot, the ballots and both values
      */
     public InvariantViolation(String message) {
         super(message);

@@ -1,6 +1,9 @@
 package dev.multipaxos.core;
 
-/** Knows what is chosen, and hands it out in order ({@code docs/internals/protocol.md} §4, Watermark, and §6). */
+/**
+ * Tracks the chosen slots and passes them to the state machine in order ({@code docs/internals/protocol.md} §4,
+ * Watermark, and §6).
+ */
 final class Learner {
 
     private final ReplicatedLog log;
@@ -8,8 +11,8 @@ final class Learner {
 
     private long chosenUpTo; // every slot up to here is chosen; the next one is not known to be
     private long recordedUpTo; // the last ChosenUpTo appended, at most chosenUpTo
-    private long handedOut; // chosenUpTo; less only while what the disk has lost below the base is fetched
-    private long executed; // what the state machine has done, at most handedOut
+    private long handedOut; // equals chosenUpTo, except while lost slots below the base are being fetched
+    private long executed; // the last applied slot, at most handedOut
 
     Learner(ReplicatedLog log, Members members, Durable restored) {
         this.log = log;
@@ -38,14 +41,14 @@ final class Learner {
         return executed;
     }
 
-    /** The last slot whose value was given to the state machine. */
+    /** Returns the last slot whose value was passed to the state machine. */
     long handedOut() {
         return handedOut;
     }
 
     /**
-     * Whether the state machine has not got as far as the log, because the disk has lost chosen values, or the snapshot that
-     * stood for them: these come from others, and are nowhere on this disk before a snapshot holds them.
+     * Returns whether the state machine lags the log because the disk has lost chosen values or the snapshot that
+     * covered them. These values are fetched from other members, and are not on this disk until a snapshot covers them.
      */
     boolean isRebuilding() {
         return executed < log.base();
@@ -58,7 +61,7 @@ final class Learner {
         executed = Math.max(executed, slot);
     }
 
-    /** A durable snapshot stands for the slots up to this one, and the state machine was set to it. */
+    /** Records that the state machine was restored from a durable snapshot that covers the slots up to this one. */
     void install(long slot, Effects effects) {
         chosenUpTo = Math.max(chosenUpTo, slot);
         handedOut = Math.max(handedOut, slot);
@@ -66,13 +69,14 @@ final class Learner {
         if (recordedUpTo < slot) {
             recordedUpTo = slot;
             effects.append(
-                    new Record.Installed(slot)); // or a replay without that snapshot would find a log with a hole
+                    // otherwise a replay without that snapshot would find a hole in the log
+                    new Record.Installed(slot));
         }
     }
 
     /**
-     * The leader of {@code ballot} says that the slots up to {@code upTo} are chosen. That speaks only of what was accepted at
-     * that very ballot; an entry of any other ballot, older or newer, is fetched.
+     * Handles the watermark of the leader of {@code ballot}: the slots up to {@code upTo} are chosen. It only applies
+     * to values accepted at exactly that ballot. A slot with an entry of any other ballot, older or newer, is fetched.
      */
     void onWatermark(Ballot ballot, long upTo) {
         long last = Math.min(upTo, log.top());
@@ -83,12 +87,12 @@ final class Learner {
         }
     }
 
-    /** The value of a slot, learned from somebody who knows; whoever leads has compared it with its own proposal before. */
+    /** Learns a slot's chosen value from another node. A leader must already have compared it with its own proposal. */
     void learn(long slot, Value value, Effects effects) {
         if (!log.inMemory(slot)) {
             rebuild(
                     slot, value,
-                    effects); // or known already, or too far ahead: it is fetched again when its turn comes
+                    effects); // ignored if already known; if too far ahead, it is fetched again later
             return;
         }
         if (log.isChosen(slot)) {
@@ -101,7 +105,7 @@ final class Learner {
         }
     }
 
-    /** A value that is chosen and lost here goes straight to the state machine, if it is its turn. */
+    /** Passes a chosen value that this node had lost directly to the state machine, if it is the next slot. */
     private void rebuild(long slot, Value value, Effects effects) {
         if (slot == handedOut + 1 && slot <= log.base()) {
             handOut(value, effects);
@@ -110,11 +114,11 @@ final class Learner {
 
     private void handOut(Value value, Effects effects) {
         handedOut++;
-        members.read(handedOut, value); // first: who decides may depend on it
+        members.read(handedOut, value); // first, because the value may change the membership
         effects.execute(handedOut, value);
     }
 
-    /** Moves the end of the prefix over everything chosen, and has it executed as soon as what lies below is. */
+    /** Extends the chosen prefix as far as possible, and applies each slot once all earlier slots are applied. */
     void advance(Effects effects) {
         while (chosenUpTo < log.top() && log.isChosen(chosenUpTo + 1)) {
             chosenUpTo++;
@@ -124,7 +128,7 @@ final class Learner {
         }
     }
 
-    /** Writes down how far the prefix reaches, behind every entry that it covers. */
+    /** Appends a record of the chosen prefix, after every entry that it covers. */
     void recordChosenUpTo(Effects effects) {
         if (recordedUpTo < chosenUpTo) {
             recordedUpTo = chosenUpTo;

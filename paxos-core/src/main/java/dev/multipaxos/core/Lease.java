@@ -4,26 +4,28 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Leases ({@code docs/internals/protocol.md} §9; the idea is Gray's and Cheriton's, 1989). A member that grants one to a leader promises nobody
- * else anything until it ends, by its own clock, counted from when it was asked. A leader relies on it for a little less, by its own
- * clock, counted from when it asked, which was earlier. While it can rely on members without whom nobody has a phase-1 quorum,
- * nobody else is elected, and so all that was ever acknowledged was chosen before this node led, or by it.
+ * Implements leader leases ({@code docs/internals/protocol.md} §9; Gray and Cheriton, 1989). A member that grants a
+ * lease makes no promise to any other node until the lease ends, measured on its own clock from when it received the
+ * request. The leader relies on the lease for slightly less time, measured on its own clock from the earlier moment
+ * when it sent the request. While the leader holds leases from a set of members that intersects every phase-1 quorum,
+ * no other node can be elected. Every acknowledged command was therefore chosen either before this node became leader
+ * or by this node.
  *
- * <p>The leader itself needs no grant of its own: it promises nothing to others without giving up to lead.
+ * <p>The leader needs no grant from itself, because it steps down whenever it makes a promise to another node.
  */
 final class Lease {
 
     private static final long NEVER = Long.MIN_VALUE;
 
     /**
-     * Everything, as a value. Times are in nanoseconds, on this node's clock.
+     * The complete state as an immutable value. Times are in nanoseconds on this node's clock.
      *
-     * @param now the time of the present turn
-     * @param grantMax how long a lease this node may grant
-     * @param grantedTo the ballot to which it granted the last one; {@link Ballot#ZERO} if none
-     * @param grantedUntil when that one ends
-     * @param awaitedUntil when those end that an earlier life of this node may have granted
-     * @param askedAt for each seat when this leader asked for what was granted from it last
+     * @param now the time of the current turn
+     * @param grantMax the maximum duration of a lease that this node may grant
+     * @param grantedTo the ballot to which it granted the last lease, or {@link Ballot#ZERO} if there is none
+     * @param grantedUntil the end of that lease
+     * @param awaitedUntil the end of any leases that this node may have granted before it restarted
+     * @param askedAt for each seat, the time at which this leader requested the lease that the seat last granted
      */
     record State(long now, long grantMax, Ballot grantedTo, long grantedUntil, long awaitedUntil, List<Long> askedAt)
             implements ReplicaState.Part {}
@@ -38,8 +40,8 @@ final class Lease {
     private Ballot grantedTo = Ballot.ZERO;
     private long grantedUntil;
     private long awaitedUntil;
-    private long heldUntil = NEVER; // follows from askedAt and from those who decide
-    private @Nullable Electorate judged; // by whom heldUntil was judged
+    private long heldUntil = NEVER; // derived from askedAt and the electorate
+    private @Nullable Electorate judged; // the electorate for which heldUntil was computed
 
     Lease(int self, Parameters parameters, Members members, Learner learner) {
         this.self = self;
@@ -50,12 +52,12 @@ final class Lease {
         drop();
     }
 
-    /** What arrived in this turn had arrived by then, and nothing of it is answered earlier. */
+    /** Sets the time of this turn. All of its inputs had arrived by then, and no response is sent earlier. */
     void onNow(long nanos) {
         now = Math.max(now, nanos);
     }
 
-    // ---- the granter's
+    // ---- grantor side
 
     void onAwait(long nanos) {
         awaitedUntil = now + nanos;
@@ -65,7 +67,7 @@ final class Lease {
         grantMax = nanosMax;
     }
 
-    /** Whether a node must not be promised anything yet, nor be told that it would. */
+    /** Returns whether a lease still forbids giving the candidate a promise or a pre-vote. */
     boolean bars(int candidate) {
         return now < awaitedUntil || isGrantedToAnother(candidate);
     }
@@ -74,17 +76,24 @@ final class Lease {
         return now < grantedUntil && node != grantedTo.node();
     }
 
-    /** Grants a lease to a leader whose ballot is not below the promise, unless another one has one, or it is for too long. */
+    /**
+     * Grants a lease to a leader whose ballot is not below the promise, unless another node holds one or the duration
+     * is too long.
+     */
     boolean grant(Ballot leader, long nanos) {
         if (nanos > grantMax || isGrantedToAnother(leader.node())) {
             return false;
         }
-        grantedTo = leader.node() == grantedTo.node() ? grantedTo.max(leader) : leader; // an old question may come late
+        // an old request may arrive late
+        grantedTo = leader.node() == grantedTo.node() ? grantedTo.max(leader) : leader;
         grantedUntil = Math.max(grantedUntil, now + nanos);
         return true;
     }
 
-    /** A leader has given its ballot up, and relies on nothing that was granted to it. What it was granted at another ballot stays. */
+    /**
+     * Ends the lease of a ballot that its leader has given up. A lease granted to the same node at another ballot
+     * remains.
+     */
     void release(Ballot given) {
         if (given.equals(grantedTo)) {
             grantedTo = Ballot.ZERO;
@@ -92,9 +101,9 @@ final class Lease {
         }
     }
 
-    // ---- the leader's
+    // ---- leader side
 
-    /** How long a lease to ask for; 0 for none. */
+    /** Returns the lease duration to request, or 0 for none. */
     long wanted() {
         return members.isAlone(learner.chosenUpTo() + 1) ? 0 : parameters.leaseNanos();
     }
@@ -103,22 +112,25 @@ final class Lease {
         return now;
     }
 
-    /** A member has granted what this leader asked for at its present ballot. */
+    /** Records that a member has granted a lease that this leader requested at its current ballot. */
     void onGrant(int from, long askedNanos) {
         if (wanted() == 0 || askedNanos > now) {
-            return; // nobody asked
+            return; // this leader made no such request
         }
         askedAt.raise(members.seatOf(from), askedNanos);
         judged = null;
     }
 
-    /** As long as the oldest of the latest grants lasts without which nobody has a phase-1 quorum. */
+    /**
+     * Returns the end of the lease. It takes the newest grants until the remaining members are no longer a phase-1
+     * quorum, and uses the oldest of those grants.
+     */
     private long count(Electorate electorate) {
         if (wanted() == 0) {
             return NEVER;
         }
         long others = electorate.seats() & ~members.bit(self);
-        long oldest = askedAt.of(latestOf(others)); // whoever needs all needs this node, too
+        long oldest = askedAt.of(latestOf(others)); // if a quorum needs all members, it also needs this node
         while (electorate.isPhase1Quorum(others)) {
             int latest = latestOf(others);
             oldest = askedAt.of(latest);
@@ -139,8 +151,8 @@ final class Lease {
     }
 
     /**
-     * When this leader can no longer rely on it; in the past if it never could. Those judge who elect a leader now: they may be others than a
-     * moment ago.
+     * Returns the time at which this leader can no longer rely on the lease, which is in the past if it never could.
+     * The result is computed for the current electorate, which may have just changed.
      */
     long heldUntil() {
         Electorate electorate = members.of(learner.chosenUpTo() + 1);
@@ -151,13 +163,13 @@ final class Lease {
         return heldUntil;
     }
 
-    /** What was said from a seat counts no more. */
+    /** Discards everything that the seat has reported. */
     void forget(int seat) {
         askedAt.forget(seat);
         judged = null;
     }
 
-    /** Leadership is over. */
+    /** Discards all grants when this node stops leading. */
     void drop() {
         askedAt.forgetAll();
         judged = null;

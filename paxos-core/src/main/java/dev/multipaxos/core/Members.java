@@ -7,21 +7,22 @@ import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who decides about which slot, as far as the log was read, and which seat each node has here ({@code docs/internals/membership.md} §2). A set
- * of nodes is a {@code long} with one bit for each seat. Founders have theirs in ascending order of ids. A seat belongs to one node with one
- * storage: what another had said is forgotten before it is given away.
+ * Tracks the voters of each slot, as far as the log has been read, and assigns each node a local index called its seat
+ * ({@code docs/internals/membership.md} §2). A set of nodes is a {@code long} with one bit per seat. The initial
+ * members get their seats in ascending order of id. A seat belongs to one node with one storage, and everything that
+ * its previous occupant reported is discarded before the seat is reassigned.
  */
 final class Members {
 
     /**
-     * Everything, as a value.
+     * The complete state as an immutable value.
      *
-     * @param register what the log says, as far as it was read
+     * @param register the membership state, as far as the log has been read
      * @param readUpTo the last slot that was read
      * @param nodes the node in each seat
-     * @param storages for each seat the storage whose word was taken last; 0 if nothing was heard of any
-     * @param patience for each seat of a node that is no member how many ticks it is remembered without a word
-     * @param earlier registers that slots in memory may still need
+     * @param storages for each seat, the storage id of the last admitted message, or 0 if there was none
+     * @param patience for each seat of a non-member, the ticks for which it is retained without a message
+     * @param earlier earlier membership states that slots in memory may still need
      */
     record State(
             Register register,
@@ -32,7 +33,7 @@ final class Members {
             List<Read> earlier)
             implements ReplicaState.Part {}
 
-    /** What the log said before a slot, which has changed it. */
+    /** The membership state before a slot that changed it. */
     record Read(long slot, Register register) {}
 
     private static final Electorate NOBODY = new Electorate(0, new Quorums(1, 1, 1));
@@ -48,20 +49,19 @@ final class Members {
 
     private Register register;
     private long readUpTo;
-    private final List<Read> earlier = new ArrayList<>(); // registers that slots in memory still need, the eldest first
-    private Electorate former = NOBODY; // these three follow from the register
+    // membership states that slots in memory still need, oldest first
+    private final List<Read> earlier = new ArrayList<>();
+    private Electorate former = NOBODY; // these three fields are derived from the register
     private Electorate present = NOBODY;
     private long presentFrom;
 
     /**
-     * Begins.
+     * Creates the tracker from the membership state at a slot.
      *
-     * @param self this node
-     * @param ownStorage its storage; 0 if nobody asks for it
-     * @param parameters the numbers to run with
-     * @param register what the log says up to {@code readUpTo}
+     * @param ownStorage this node's storage id, or 0 if storage ids are not checked
+     * @param register the membership state as of {@code readUpTo}
      * @param readUpTo the last slot that was read
-     * @param forget is given a seat when everything that was said from it must be forgotten
+     * @param forget called with a seat when everything that the seat has reported must be discarded
      */
     Members(int self, long ownStorage, Parameters parameters, Register register, long readUpTo, IntConsumer forget) {
         this.self = self;
@@ -85,7 +85,7 @@ final class Members {
         for (int seat = 0; seat < nodes.length; seat++) {
             long named = said.storage(nodes[seat]);
             if (named != 0 && storages[seat] != 0 && storages[seat] != named) {
-                strike(seat); // it was another one that spoke
+                strike(seat); // the earlier messages came from a different storage
             }
         }
     }
@@ -100,7 +100,7 @@ final class Members {
 
     // ---- seats
 
-    /** The seat of a node; negative if it has none. */
+    /** Returns the seat of a node, or a negative number if it has none. */
     int seatOf(int node) {
         for (int seat = 0; seat < nodes.length; seat++) {
             if (nodes[seat] == node) {
@@ -110,23 +110,22 @@ final class Members {
         return -1;
     }
 
-    /** The set that holds one node; empty if it has no seat. */
+    /** Returns the set that contains only this node, or the empty set if the node has no seat. */
     long bit(int node) {
         int seat = seatOf(node);
         return seat < 0 ? 0 : 1L << seat;
     }
 
-    /** The node in a seat. */
     int node(int seat) {
         return nodes[seat];
     }
 
-    /** How many seats there are. */
+    /** Returns the number of seats. */
     int seats() {
         return nodes.length;
     }
 
-    /** The seat of a node that must have one. */
+    /** Returns the seat of a node that must have one, assigning it if necessary. */
     private int seatOfMember(int node) {
         int seat = seat(node, guestTicks);
         if (seat < 0) {
@@ -137,8 +136,8 @@ final class Members {
     }
 
     /**
-     * The seat of a node, a new one if need be. Once all are taken, it is that of one that is no member and is remembered for no more than so
-     * many ticks; negative if there is none.
+     * Returns the seat of a node, assigning one if necessary. If all seats are taken, this reuses the seat of a
+     * non-member that expires within the given number of ticks. Returns a negative number if there is no such seat.
      */
     private int seat(int node, int ticks) {
         int seat = seatOf(node);
@@ -165,8 +164,8 @@ final class Members {
     }
 
     /**
-     * Whether what a node says is to be heard: it is not, where the log names another storage for the node. Where it names none, the one that
-     * spoke last counts, alone.
+     * Returns whether to process a node's message. It is rejected if the log records a different storage for the node.
+     * If the log records none, only the messages from the storage that sent last count.
      */
     boolean admits(int node, long storage) {
         int seat = seat(node, 0);
@@ -189,14 +188,17 @@ final class Members {
         return true;
     }
 
-    /** A node can be reached. Of a member that says nothing yet: what it says itself tells who it is. */
+    /**
+     * Records that a node is reachable. Members are ignored here, because only their own messages identify their
+     * storage.
+     */
     void meet(int node, long storage) {
         if (!register.isMember(node)) {
             admits(node, storage);
         }
     }
 
-    /** The storage whose word is taken for a node's; 0 if nothing was heard of it. */
+    /** Returns the storage id from which the node's messages are accepted, or 0 if none has been received. */
     long storage(int node) {
         int seat = seatOf(node);
         return node == self ? ownStorage : seat < 0 ? 0 : storages[seat];
@@ -210,23 +212,23 @@ final class Members {
         }
     }
 
-    /** Nodes that are no members, and have been heard lately. */
+    /** Returns the non-members that were heard from recently. */
     private long guests() {
         return patience.atLeast(1) & ~needed();
     }
 
-    /** Whom a leader tells how far the log is, so that they know what to fetch. */
+    /** Returns the seats to which a leader reports the log's progress, so that they know what to fetch. */
     long audience() {
         return needed() | guests();
     }
 
-    // ---- what the log says
+    // ---- membership state from the log
 
     Register register() {
         return register;
     }
 
-    /** A value was chosen, and is handed to the state machine now. */
+    /** Processes a chosen value just before it is passed to the state machine. */
     void read(long slot, Value value) {
         readUpTo = slot;
         if (value instanceof Value.Reconfigure || value instanceof Value.Settled) {
@@ -238,7 +240,7 @@ final class Members {
         }
     }
 
-    /** A snapshot stands for the slots up to this one. */
+    /** Adopts the membership state of a snapshot that covers the slots up to this one. */
     void install(long slot, @Nullable Register said) {
         if (slot > readUpTo) {
             readUpTo = slot;
@@ -249,7 +251,10 @@ final class Members {
         }
     }
 
-    /** What the log said up to a slot that is not above the last that was read, nor below those in memory. */
+    /**
+     * Returns the membership state as of a slot, which must not be after the last slot read or before the slots in
+     * memory.
+     */
     Register register(long upTo) {
         for (Read before : earlier) {
             if (upTo < before.slot()) {
@@ -259,35 +264,37 @@ final class Members {
         return register;
     }
 
-    /** The slots up to this one have left memory. */
+    /** Called when the slots up to this one have been evicted from memory. */
     void dropUpTo(long slot) {
         while (!earlier.isEmpty() && earlier.get(0).slot() <= slot) {
             earlier.remove(0);
         }
     }
 
-    /** Who decides about a slot that is not above the last that was read by more than α. */
+    /** Returns the voters of a slot that is at most α after the last slot read. */
     Electorate of(long slot) {
         return slot < presentFrom ? former : present;
     }
 
-    /** Those who decide, or did until that is settled: nothing that they may need is forgotten. */
+    /**
+     * Returns the current voters and, until a change is complete, the former ones. Data that they may need is retained.
+     */
     long needed() {
         return former.seats() | present.seats();
     }
 
-    /** Who will decide, or does. */
+    /** Returns the newest electorate, which may not be in effect yet. */
     Electorate latest() {
         return present;
     }
 
-    /** Whether this node decides about a slot, with the storage that it has. */
+    /** Returns whether this node, with its current storage, is a voter for the slot. */
     boolean decides(long slot) {
         long named = register.storage(self);
         return (of(slot).seats() & bit(self)) != 0 && (named == 0 || ownStorage == 0 || named == ownStorage);
     }
 
-    /** Whether nobody but this node is needed for a slot. */
+    /** Returns whether this node is the only voter for the slot. */
     boolean isAlone(long slot) {
         return of(slot).seats() == bit(self);
     }

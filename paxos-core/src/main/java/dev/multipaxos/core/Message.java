@@ -3,27 +3,27 @@ package dev.multipaxos.core;
 import java.util.List;
 
 /**
- * What the members of one group say to each other about the log. Any message may be lost, repeated, delayed or reordered at
- * no cost but time. A message is a function of its sender's state: equal states send equal messages.
+ * A protocol message between the members of one group. Losing, duplicating, delaying or reordering a message can only
+ * cost time. A message is a function of its sender's state: equal states send equal messages.
  */
 public sealed interface Message {
 
     /**
-     * Hands this message to the one method that handles its kind.
+     * Dispatches this message to the handler method for its type.
      *
      * @param handler the receiver
-     * @param from the node that sent it
-     * @param effects where the receiver puts what it wants done
+     * @param from the sender
+     * @param effects receives the actions that the handler requests
      */
     void deliverTo(Handler handler, int from, Effects effects);
 
     /**
-     * What the sender must still remember after a crash. The driver holds it until every record appended before it is
-     * durable; its content is frozen when it is made.
+     * A message whose content the sender must still know after a crash. The driver holds it until every record appended
+     * before it is durable. Its content is fixed when it is created.
      */
     sealed interface Binding extends Message permits Prepare, Promise, Accepted, Holds {}
 
-    /** One method for each kind of message, so that the compiler finds the one that was forgotten. */
+    /** A visitor with one method per message type, so that the compiler detects an unhandled type. */
     @SuppressWarnings("MissingJavadocMethod")
     interface Handler {
         void onPreVote(int from, PreVote message, Effects effects);
@@ -50,18 +50,18 @@ public sealed interface Message {
 
         void onCatchUpReply(int from, CatchUpReply message, Effects effects);
 
-        /** Came later than the others: whoever does not know it passes over it. */
+        /** Handles a message type that was added later. A handler that does not support it ignores it. */
         default void onTakeOver(int from, TakeOver message, Effects effects) {}
 
-        /** As {@link #onTakeOver}. */
+        /** Ignores the message by default, like {@link #onTakeOver}. */
         default void onQuorumRead(int from, QuorumRead message, Effects effects) {}
 
-        /** As {@link #onTakeOver}. */
+        /** Ignores the message by default, like {@link #onTakeOver}. */
         default void onQuorumReadReply(int from, QuorumReadReply message, Effects effects) {}
     }
 
     /**
-     * "Would you promise this ballot?" Changes nothing at the receiver.
+     * Asks whether the receiver would promise a ballot. It does not change the receiver's state.
      *
      * @param ballot the ballot that the sender would use
      * @param chosenUpTo the sender's chosen prefix
@@ -74,11 +74,11 @@ public sealed interface Message {
     }
 
     /**
-     * The answer to a {@link PreVote}.
+     * The response to a {@link PreVote}.
      *
-     * @param ballot the ballot asked about
-     * @param granted whether the sender would promise it now
-     * @param promised the ballot that the sender promised, so that a refused candidate asks with a higher one
+     * @param ballot the ballot of the request
+     * @param granted whether the sender would promise that ballot now
+     * @param promised the sender's promised ballot, so that a rejected candidate can retry with a higher one
      * @param chosenUpTo the sender's chosen prefix
      */
     record PreVoteReply(Ballot ballot, boolean granted, Ballot promised, long chosenUpTo) implements Message {
@@ -89,37 +89,38 @@ public sealed interface Message {
     }
 
     /**
-     * Phase 1a. A repeat carries the same {@code fromSlot}.
+     * Phase 1a. A retransmission carries the same {@code fromSlot}.
      *
      * @param ballot the sender's ballot
-     * @param fromSlot the first slot that it asks about: the one after its chosen prefix when it began
-     * @param resumeAt the first slot of which the receiver's answer is still missing; {@code fromSlot} if all of it is
-     * @param releases the ballot whose leader has given it up for the sender: a lease that was granted to exactly that ballot ends;
-     *     {@link Ballot#ZERO} if there is none
+     * @param fromSlot the first requested slot, which follows the sender's chosen prefix at the start of phase 1
+     * @param resumeAt the first slot for which the receiver's response is still missing; {@code fromSlot} if none of it
+     *     has arrived
+     * @param releases the ballot that its leader gave up in favor of the sender, or {@link Ballot#ZERO} if there is
+     *     none. A lease granted to exactly that ballot ends
      */
     record Prepare(Ballot ballot, long fromSlot, long resumeAt, Ballot releases) implements Binding {
         /**
-         * Asks as a candidate to whom nobody has handed over.
+         * Creates a request that is not part of a leadership transfer.
          *
          * @param ballot the sender's ballot
-         * @param fromSlot the first slot that it asks about
-         * @param resumeAt the first slot of which the receiver's answer is still missing
+         * @param fromSlot the first requested slot
+         * @param resumeAt the first slot for which the receiver's response is still missing
          */
         public Prepare(Ballot ballot, long fromSlot, long resumeAt) {
             this(ballot, fromSlot, resumeAt, Ballot.ZERO);
         }
 
         /**
-         * Asks for the first time.
+         * Creates an initial request.
          *
          * @param ballot the sender's ballot
-         * @param fromSlot the first slot that it asks about
+         * @param fromSlot the first requested slot
          */
         public Prepare(Ballot ballot, long fromSlot) {
             this(ballot, fromSlot, fromSlot);
         }
 
-        /** {@return whether a part of the answer has arrived} */
+        /** {@return whether part of the response has already arrived} */
         public boolean isResumed() {
             return resumeAt > fromSlot;
         }
@@ -131,19 +132,19 @@ public sealed interface Message {
     }
 
     /**
-     * Phase 1b, or one chunk of it. A slot that the chunk covers and does not list is empty at the sender. Of a slot that is
-     * {@code unknown} no chunk says so: it is covered by none.
+     * Phase 1b, or one chunk of it. A slot that the chunk covers but does not list is empty at the sender. No chunk
+     * covers an {@code unknown} slot, so such a slot is never reported as empty.
      *
-     * @param ballot the ballot that is promised
-     * @param fromSlot the first slot asked about
-     * @param coveredFrom the first slot that this chunk speaks of
-     * @param coveredTo the last slot that this chunk speaks of; {@link Long#MAX_VALUE} in the last chunk
-     * @param entries what the sender holds there, ascending
-     * @param chosenUpTo the sender's chosen prefix; all of it is chosen, none of it is listed
-     * @param clearedUpTo the prefix that every member holds and has executed
-     * @param unknown the slots of which the sender has lost what it held, between the chunk before this and this one at least;
-     *     ascending and disjoint, at most {@link #UNKNOWN_MAX} ranges
-     * @param more whether this is as much as is told at once: for what follows the sender wants to be asked again
+     * @param ballot the promised ballot
+     * @param fromSlot the first requested slot
+     * @param coveredFrom the first slot that this chunk covers
+     * @param coveredTo the last slot that this chunk covers; {@link Long#MAX_VALUE} in the last chunk
+     * @param entries the sender's entries in that range, in ascending order
+     * @param chosenUpTo the sender's chosen prefix, whose slots are not listed
+     * @param clearedUpTo the prefix that every member holds and has applied
+     * @param unknown the slots whose contents the sender has lost, including at least those between the previous chunk
+     *     and this one; at most {@link #UNKNOWN_MAX} disjoint ranges in ascending order
+     * @param more whether the response has reached its size limit, so that the candidate must request the rest
      */
     record Promise(
             Ballot ballot,
@@ -156,26 +157,26 @@ public sealed interface Message {
             List<Unknown> unknown,
             boolean more)
             implements Binding {
-        /** So many ranges of unknown slots are named in one chunk at most. */
+        /** The maximum number of ranges of unknown slots in one chunk. */
         public static final int UNKNOWN_MAX = 1_024;
 
-        /** Freezes the lists. */
+        /** Makes immutable copies of the lists. */
         public Promise {
             entries = List.copyOf(entries);
             unknown = List.copyOf(unknown);
         }
 
         /**
-         * The last chunk, or one behind which others follow unasked.
+         * Creates the last chunk, or one that further chunks follow without another request.
          *
-         * @param ballot the ballot that is promised
-         * @param fromSlot the first slot asked about
-         * @param coveredFrom the first slot that this chunk speaks of
-         * @param coveredTo the last slot that this chunk speaks of
-         * @param entries what the sender holds there, ascending
+         * @param ballot the promised ballot
+         * @param fromSlot the first requested slot
+         * @param coveredFrom the first slot that this chunk covers
+         * @param coveredTo the last slot that this chunk covers
+         * @param entries the sender's entries in that range, in ascending order
          * @param chosenUpTo the sender's chosen prefix
-         * @param clearedUpTo the prefix that every member holds and has executed
-         * @param unknown the slots of which the sender has lost what it held
+         * @param clearedUpTo the prefix that every member holds and has applied
+         * @param unknown the slots whose contents the sender has lost
          */
         public Promise(
                 Ballot ballot,
@@ -190,15 +191,15 @@ public sealed interface Message {
         }
 
         /**
-         * A chunk of an acceptor that has lost nothing.
+         * Creates a chunk from an acceptor that has lost nothing.
          *
-         * @param ballot the ballot that is promised
-         * @param fromSlot the first slot asked about
-         * @param coveredFrom the first slot that this chunk speaks of
-         * @param coveredTo the last slot that this chunk speaks of
-         * @param entries what the sender holds there, ascending
+         * @param ballot the promised ballot
+         * @param fromSlot the first requested slot
+         * @param coveredFrom the first slot that this chunk covers
+         * @param coveredTo the last slot that this chunk covers
+         * @param entries the sender's entries in that range, in ascending order
          * @param chosenUpTo the sender's chosen prefix
-         * @param clearedUpTo the prefix that every member holds and has executed
+         * @param clearedUpTo the prefix that every member holds and has applied
          */
         public Promise(
                 Ballot ballot,
@@ -218,21 +219,21 @@ public sealed interface Message {
     }
 
     /**
-     * What an acceptor reports of one slot.
+     * An acceptor's report of one slot.
      *
      * @param slot the slot
-     * @param ballot the ballot at which it was accepted; {@link Ballot#ZERO} if it was only learned
+     * @param ballot the ballot at which the value was accepted, or {@link Ballot#ZERO} if it was only learned
      * @param value the value
-     * @param chosen whether the sender knows that it is chosen
+     * @param chosen whether the sender knows that the value is chosen
      */
     record Entry(long slot, Ballot ballot, Value value, boolean chosen) {}
 
     /**
-     * Slots of which an acceptor has lost what it held: it may have voted in each of them, for whatever value.
+     * A range of slots whose contents an acceptor has lost. It may have voted for any value in each of them.
      *
      * @param first the first slot
      * @param last the last slot
-     * @param upTo no vote that was lost there is of a higher ballot
+     * @param upTo an upper bound on the ballots of the lost votes
      */
     record Unknown(long first, long last, Ballot upTo) {}
 
@@ -252,10 +253,10 @@ public sealed interface Message {
     }
 
     /**
-     * Phase 2b: the sender voted for what the ballot's leader proposed in each of these slots.
+     * Phase 2b: the sender has voted for the value that the ballot's leader proposed in each of these slots.
      *
      * @param ballot the ballot of the votes
-     * @param slots the slots; may be empty, when all the sender has to say is its chosen prefix
+     * @param slots the slots; empty if the sender only reports its chosen prefix
      * @param chosenUpTo the sender's chosen prefix
      */
     record Accepted(Ballot ballot, SlotRanges slots, long chosenUpTo) implements Binding {
@@ -266,9 +267,9 @@ public sealed interface Message {
     }
 
     /**
-     * The answer to a {@link Prepare}, {@link Accept} or {@link Heartbeat} of a ballot that is too low.
+     * The response to a {@link Prepare}, {@link Accept} or {@link Heartbeat} whose ballot is too low.
      *
-     * @param promised the ballot that the sender promised
+     * @param promised the sender's promised ballot
      */
     record Rejected(Ballot promised) implements Message {
         @Override
@@ -278,20 +279,22 @@ public sealed interface Message {
     }
 
     /**
-     * The leader is alive; its watermark. Never changes what the receiver promised.
+     * Signals that the leader is alive, and carries its watermark (commit index). It never changes the receiver's
+     * promise.
      *
      * @param ballot the leader's ballot
      * @param chosenUpTo the leader's chosen prefix
-     * @param clearedUpTo the prefix that every member holds and has executed
-     * @param readRound the number of the read round that waits for the answer; 0 if none does
-     * @param leaseNanos the length of the lease that the leader wants; 0 if it wants none now
-     * @param leaseAskedNanos when it asks, on its own clock, not negative; 0 if it does not
+     * @param clearedUpTo the prefix that every member holds and has applied
+     * @param readRound the read round that is waiting for the response, or 0 if there is none
+     * @param leaseNanos the duration of the requested lease, or 0 if none is requested
+     * @param leaseAskedNanos the non-negative time of the lease request on the leader's clock, or 0 if none is
+     *     requested
      */
     record Heartbeat(
             Ballot ballot, long chosenUpTo, long clearedUpTo, long readRound, long leaseNanos, long leaseAskedNanos)
             implements Message {
 
-        /** Asks for no lease. */
+        /** Creates a heartbeat that requests no lease. */
         public Heartbeat(Ballot ballot, long chosenUpTo, long clearedUpTo, long readRound) {
             this(ballot, chosenUpTo, clearedUpTo, readRound, 0, 0);
         }
@@ -303,19 +306,19 @@ public sealed interface Message {
     }
 
     /**
-     * The answer to a {@link Heartbeat}: the sender's promise was not above its ballot. A heartbeat that did nothing but bring
-     * the news of a choice is not answered: its leader has just heard a quorum vote.
+     * The response to a {@link Heartbeat} whose ballot was not below the sender's promise. A heartbeat that only
+     * announces chosen slots gets no response, because its leader has just received votes from a quorum.
      *
      * @param ballot the ballot of the heartbeat
      * @param chosenUpTo the sender's chosen prefix
      * @param readRound the read round of the heartbeat
-     * @param leaseNanos the length of the lease that is granted, as it was asked for; 0: none
-     * @param leaseAskedNanos when it was asked for, as the heartbeat says
+     * @param leaseNanos the duration of the granted lease, as requested, or 0 if none is granted
+     * @param leaseAskedNanos the time of the lease request, copied from the heartbeat
      */
     record HeartbeatAck(Ballot ballot, long chosenUpTo, long readRound, long leaseNanos, long leaseAskedNanos)
             implements Message {
 
-        /** Grants no lease. */
+        /** Creates a response that grants no lease. */
         public HeartbeatAck(Ballot ballot, long chosenUpTo, long readRound) {
             this(ballot, chosenUpTo, readRound, 0, 0);
         }
@@ -327,8 +330,8 @@ public sealed interface Message {
     }
 
     /**
-     * The watermark of garbage collection: up to here the values and a {@link Record.ChosenUpTo} over them are on the
-     * sender's disk, and it has executed them.
+     * The watermark for garbage collection. The sender has applied the slots up to this one, and its disk holds their
+     * values and a {@link Record.ChosenUpTo} that covers them.
      *
      * @param upTo the last slot
      */
@@ -340,18 +343,18 @@ public sealed interface Message {
     }
 
     /**
-     * Asks for chosen values.
+     * Requests chosen values.
      *
-     * @param fromSlot the first slot wanted
-     * @param toSlot the last slot wanted
-     * @param inParts whether the answer may have several parts
+     * @param fromSlot the first requested slot
+     * @param toSlot the last requested slot
+     * @param inParts whether the response may have several parts
      */
     record CatchUpRequest(long fromSlot, long toSlot, boolean inParts) implements Message {
         /**
-         * Asks for an answer of one part.
+         * Creates a request for a response in one part.
          *
-         * @param fromSlot as above
-         * @param toSlot as above
+         * @param fromSlot the first requested slot
+         * @param toSlot the last requested slot
          */
         public CatchUpRequest(long fromSlot, long toSlot) {
             this(fromSlot, toSlot, false);
@@ -364,25 +367,26 @@ public sealed interface Message {
     }
 
     /**
-     * Chosen values of consecutive slots, as many as fit into one chunk: the answer, or a part of it.
+     * The response to a {@link CatchUpRequest}, or one part of it: as many consecutive chosen values as fit into one
+     * chunk.
      *
      * @param fromSlot the slot of the first value
-     * @param values the values; may be empty, when the sender has none of them
+     * @param values the values; empty if the sender has none of them
      * @param chosenUpTo the sender's chosen prefix
-     * @param more whether another part follows, with no need to ask for it
+     * @param more whether another part follows without a further request
      */
     record CatchUpReply(long fromSlot, List<Value> values, long chosenUpTo, boolean more) implements Message {
-        /** Freezes the list. */
+        /** Makes an immutable copy of the list. */
         public CatchUpReply {
             values = List.copyOf(values);
         }
 
         /**
-         * Makes the last or only part of an answer.
+         * Creates the last or only part of a response.
          *
-         * @param fromSlot as above
-         * @param values as above
-         * @param chosenUpTo as above
+         * @param fromSlot the slot of the first value
+         * @param values the values
+         * @param chosenUpTo the sender's chosen prefix
          */
         public CatchUpReply(long fromSlot, List<Value> values, long chosenUpTo) {
             this(fromSlot, values, chosenUpTo, false);
@@ -395,10 +399,10 @@ public sealed interface Message {
     }
 
     /**
-     * "Lead, at once." The sender has led until now, and says nothing more at this ballot. Nothing of it has to be on a disk: no ballot is
-     * used again after a restart.
+     * Instructs the receiver to campaign immediately. The sender was the leader, and sends nothing more at this ballot.
+     * This does not have to be durable, because a ballot is never reused after a restart.
      *
-     * @param ballot the ballot that it has given up
+     * @param ballot the ballot that the sender has given up
      */
     record TakeOver(Ballot ballot) implements Message {
         @Override
@@ -408,9 +412,10 @@ public sealed interface Message {
     }
 
     /**
-     * "What is the highest slot in which you have accepted or learned anything?" Changes nothing at the receiver.
+     * Requests the highest slot in which the receiver has accepted or learned a value. It does not change the
+     * receiver's state.
      *
-     * @param round the sender's number for the question
+     * @param round the sender's number for the request
      */
     record QuorumRead(long round) implements Message {
         @Override
@@ -420,10 +425,10 @@ public sealed interface Message {
     }
 
     /**
-     * The answer to a {@link QuorumRead}. Who has lost votes gives none.
+     * The response to a {@link QuorumRead}. A node that has lost votes does not respond.
      *
-     * @param round as it was asked
-     * @param upTo the highest slot; 0: there is none
+     * @param round the number from the request
+     * @param upTo the highest slot, or 0 if there is none
      */
     record QuorumReadReply(long round, long upTo) implements Message {
         @Override

@@ -1,22 +1,25 @@
 package dev.multipaxos.core;
 
 /**
- * The numbers that the protocol runs with. α belongs to the founding record: it is the same on every member for ever.
+ * The parameters of the protocol. α is part of the bootstrap configuration, so it is the same on every member and never
+ * changes.
  *
- * @param alpha how many slots may be open: a leader proposes in slot {@code s} only if {@code s ≤ chosenUpTo + alpha}; more
- *     hides latency, fewer bounds what an election has to merge
- * @param ring how many slots are kept in memory, at least {@code 2 × alpha}
- * @param heartbeatTicks ticks between a leader's heartbeats, and between retransmissions
- * @param electionTicks T: a follower that hears no leader for a time in [T, 2T) ticks campaigns
- * @param jitterSeed makes the random part of that time differ between clusters; 0 turns the random part off
- * @param chunkBytes about how many bytes, payload and {@link #ENTRY_OVERHEAD_BYTES} for each slot, go into one {@link Message.Promise} or {@link Message.CatchUpReply}
- * @param inFlightBytesMax how many payload bytes a leader may have open, besides at least one slot
- * @param retainedBytesMax how many payload bytes of chosen and executed slots stay in memory for members that lag
- * @param leaseNanos how long a lease a leader asks for; 0: it asks for none
- * @param leaseUseNanos for how much of it a leader relies on it: {@code leaseNanos × (1 − ε)}, where ε bounds the difference of the
- *     rates of any two members' clocks
- * @param electionGrowthMax T grows up to so many times itself while one election follows the other; 1: it stays as it
- *     is
+ * @param alpha the pipeline window: a leader proposes in slot {@code s} only if {@code s ≤ chosenUpTo + alpha}. A
+ *     larger window hides latency, and a smaller one limits how much an election must merge
+ * @param ring the number of slots kept in memory, at least {@code 2 × alpha}
+ * @param heartbeatTicks the ticks between a leader's heartbeats, and between retransmissions
+ * @param electionTicks the election timeout T: a follower campaigns when it has not heard from a leader for a time in
+ *     [T, 2T) ticks
+ * @param jitterSeed makes the random part of that time differ between clusters; 0 disables the random part
+ * @param chunkBytes the approximate maximum size of one {@link Message.Promise} or {@link Message.CatchUpReply},
+ *     counting the payload and {@link #ENTRY_OVERHEAD_BYTES} per slot
+ * @param inFlightBytesMax the maximum payload that a leader has proposed and that is not yet chosen; one slot is always
+ *     allowed
+ * @param retainedBytesMax the maximum payload of chosen and applied slots that stays in memory for lagging members
+ * @param leaseNanos the lease duration that a leader requests, or 0 to request none
+ * @param leaseUseNanos how long a leader relies on a lease: {@code leaseNanos × (1 − ε)}, where ε bounds the difference
+ *     between the clock rates of any two members
+ * @param electionGrowthMax the maximum factor by which T grows during repeated elections; 1 keeps T constant
  */
 public record Parameters(
         int alpha,
@@ -33,28 +36,30 @@ public record Parameters(
 
     private static final int ELECTION_GROWTH_MAX = 8;
 
-    /** Some megabytes, less than a transport or a mailbox must hold. */
+    /**
+     * The chunks per response. They total a few megabytes, less than a transport or a mailbox must be able to buffer.
+     */
     private static final int CHUNKS_AT_ONCE = 8;
 
     private static final int CHUNK_BYTES_MAX = Integer.MAX_VALUE / CHUNKS_AT_ONCE;
 
-    /** What a slot counts in a chunk besides its payload: a no-op must not be free. */
+    /** The size that each slot adds to a chunk besides its payload, so that no-ops also count. */
     static final int ENTRY_OVERHEAD_BYTES = 64;
 
-    /** What the library uses unless told otherwise, with a tick of 10 ms. */
+    /** The library's default parameters, for a tick of 10 ms. */
     public static final Parameters DEFAULT = new Parameters(1024, 2048, 5, 25, 1, 256 << 10, 32L << 20, 64L << 20);
 
     /**
-     * Makes numbers without leases.
+     * Creates parameters without leases.
      *
-     * @param alpha as above
-     * @param ring as above
-     * @param heartbeatTicks as above
-     * @param electionTicks as above
-     * @param jitterSeed as above
-     * @param chunkBytes as above
-     * @param inFlightBytesMax as above
-     * @param retainedBytesMax as above
+     * @param alpha the pipeline window, in slots
+     * @param ring the number of slots kept in memory
+     * @param heartbeatTicks the heartbeat interval
+     * @param electionTicks the election timeout
+     * @param jitterSeed the seed for the random part of the election timeout
+     * @param chunkBytes the approximate maximum size of a chunk
+     * @param inFlightBytesMax the maximum payload that is proposed but not yet chosen
+     * @param retainedBytesMax the maximum payload kept in memory for lagging members
      */
     public Parameters(
             int alpha,
@@ -79,18 +84,18 @@ public record Parameters(
     }
 
     /**
-     * Makes numbers with the usual growth of T.
+     * Creates parameters with the default growth of the election timeout.
      *
-     * @param alpha as above
-     * @param ring as above
-     * @param heartbeatTicks as above
-     * @param electionTicks as above
-     * @param jitterSeed as above
-     * @param chunkBytes as above
-     * @param inFlightBytesMax as above
-     * @param retainedBytesMax as above
-     * @param leaseNanos as above
-     * @param leaseUseNanos as above
+     * @param alpha the pipeline window, in slots
+     * @param ring the number of slots kept in memory
+     * @param heartbeatTicks the heartbeat interval
+     * @param electionTicks the election timeout
+     * @param jitterSeed the seed for the random part of the election timeout
+     * @param chunkBytes the approximate maximum size of a chunk
+     * @param inFlightBytesMax the maximum payload that is proposed but not yet chosen
+     * @param retainedBytesMax the maximum payload kept in memory for lagging members
+     * @param leaseNanos the lease duration that a leader requests
+     * @param leaseUseNanos how long a leader relies on a lease
      */
     public Parameters(
             int alpha,
@@ -118,11 +123,11 @@ public record Parameters(
     }
 
     /**
-     * Adds leases.
+     * Sets the lease durations.
      *
-     * @param leaseNanos how long a lease a leader asks for; 0: it asks for none
-     * @param leaseUseNanos for how much of it a leader relies on it
-     * @return the changed copy
+     * @param leaseNanos the lease duration that a leader requests, or 0 to request none
+     * @param leaseUseNanos how long a leader relies on a lease
+     * @return the modified copy
      */
     public Parameters withLease(long leaseNanos, long leaseUseNanos) {
         return new Parameters(
@@ -140,10 +145,10 @@ public record Parameters(
     }
 
     /**
-     * Changes how far T grows.
+     * Sets how far the election timeout can grow.
      *
-     * @param electionGrowthMax up to so many times itself
-     * @return the changed copy
+     * @param electionGrowthMax the maximum factor
+     * @return the modified copy
      */
     public Parameters withElectionGrowthMax(int electionGrowthMax) {
         return new Parameters(
@@ -161,9 +166,9 @@ public record Parameters(
     }
 
     /**
-     * Checks the numbers.
+     * Validates the parameters.
      *
-     * @throws IllegalArgumentException naming the first one that makes no sense
+     * @throws IllegalArgumentException if a parameter is invalid; the message names the first such parameter
      */
     public Parameters {
         require(alpha >= 1, "alpha must be at least 1 but is " + alpha);
@@ -184,12 +189,12 @@ public record Parameters(
         require(electionGrowthMax >= 1, "electionGrowthMax must be at least 1 but is " + electionGrowthMax);
     }
 
-    /** About how many bytes one question is answered with, in so many chunks as that takes. */
+    /** Returns the approximate maximum size of one response, across all its chunks. */
     int answerBytes() {
         return CHUNKS_AT_ONCE * chunkBytes;
     }
 
-    /** How many payload bytes of slots a node has in memory, before it takes no more that could wait. */
+    /** Returns the payload in memory above which a node stops accepting slots that can wait. */
     long memoryBytesMax() {
         return inFlightBytesMax + retainedBytesMax;
     }

@@ -10,21 +10,22 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Gets values chosen at one ballot: phase 1 once, then many slots at a time ({@code docs/internals/protocol.md} §4 and §5). What it
- * proposed is what the node's own acceptor holds at its ballot, so there is no second copy to disagree with.
+ * The Paxos proposer for one ballot. It runs phase 1 once, then phase 2 for many slots concurrently ({@code
+ * docs/internals/protocol.md} §4 and §5). Its proposals are stored only as the local acceptor's votes at that ballot,
+ * so there is no second copy that could disagree.
  */
 final class Proposer {
 
     /**
-     * Everything, as a value.
+     * The complete state as an immutable value.
      *
-     * @param ballot the ballot, {@link Ballot#ZERO} when idle
-     * @param recovery what the acceptors answered; null when idle
-     * @param slotIn the next fresh slot
-     * @param votes the voters of each open slot, from the first one that is not chosen to the last one in memory
-     * @param resendBelow open slots below were open at the last retransmission
-     * @param saidUpTo the highest watermark said to everybody at this ballot
-     * @param releases the ballot that was given up for this one
+     * @param ballot the ballot, or {@link Ballot#ZERO} when idle
+     * @param recovery the acceptors' phase-1 responses, or null when idle
+     * @param slotIn the next unused slot
+     * @param votes the voters of each pending slot, from the first slot that is not chosen to the last one in memory
+     * @param resendBelow the pending slots below this one were already pending at the last retransmission
+     * @param saidUpTo the highest watermark sent to all members at this ballot
+     * @param releases the ballot that was given up in favor of this one
      */
     record State(
             Ballot ballot,
@@ -39,13 +40,13 @@ final class Proposer {
     }
 
     /**
-     * What is in flight stands in queues: of sockets, of receivers, of disks. Some megabytes keep all of them busy;
-     * what is more makes the queues longer, until they are too long and drop it. It waits here, whatever the memory
-     * allows.
+     * Data in flight occupies the queues of sockets, receivers and disks. A few megabytes keep all of them busy, and
+     * more only lengthens the queues until they drop data. Further proposals therefore wait here, even if the memory
+     * limit would allow them.
      */
     private static final long IN_FLIGHT_BYTES_MAX = 8 << 20;
 
-    /** With so much in flight, messages that only tell of choices would take a tenth of the members' time. */
+    /** With this much in flight, messages that only announce chosen slots would take a tenth of the members' time. */
     private static final long BUSY_BYTES = 8 << 10;
 
     private final int self;
@@ -54,17 +55,17 @@ final class Proposer {
     private final ReplicatedLog log;
     private final Learner learner;
     private final Acceptor acceptor;
-    private final long[] votes; // by slot, in a ring as large as the log's; valid for open slots only
+    private final long[] votes; // by slot, in a ring as large as the log's; valid for pending slots only
 
     private Ballot ballot = Ballot.ZERO;
     private @Nullable Recovery recovery;
     private long slotIn;
     private long resendBelow;
-    private long bytesInFlight; // payload of the slots that are open at this ballot
-    private long saidUpTo; // the highest watermark said to everybody at this ballot
+    private long bytesInFlight; // payload of the slots that are pending at this ballot
+    private long saidUpTo; // the highest watermark sent to all members at this ballot
     private long invited; // seats of nodes that are to become members
-    private Ballot releases = Ballot.ZERO; // what was given up for this ballot
-    private boolean closed; // nothing fresh is proposed
+    private Ballot releases = Ballot.ZERO; // the ballot that was given up in favor of this one
+    private boolean closed; // if true, no new values are proposed
 
     Proposer(int self, Parameters parameters, Members members, ReplicatedLog log, Learner learner, Acceptor acceptor) {
         this.self = self;
@@ -88,7 +89,7 @@ final class Proposer {
         return recovery == null;
     }
 
-    /** Takes a ballot that was never used, and asks for promises; another one may have been given up for it. */
+    /** Starts phase 1 with an unused ballot. Another leader may have given up its ballot in favor of this one. */
     void prepare(Ballot fresh, Ballot givenUp, Effects effects) {
         ballot = fresh;
         releases = givenUp;
@@ -101,19 +102,22 @@ final class Proposer {
     }
 
     /**
-     * Those who are told what is proposed: all who may decide about it, or soon will; and this node even if it was removed, since its acceptor
-     * is its memory of what it proposed.
+     * Returns the seats that receive proposals: all current and prospective voters, and this node even if it was
+     * removed, because its acceptor stores its proposals.
      */
     private long audience() {
         return members.needed() | invited | members.bit(self);
     }
 
-    /** Nodes are to become members: they are asked and told what members are. */
+    /** Sets the prospective members, which receive the same requests as members. */
     void invite(long seats) {
         invited = seats;
     }
 
-    /** Asks those that have not answered completely; the first time that is everybody, this node included. */
+    /**
+     * Sends a prepare request to each node whose response is incomplete. Initially that is every node, including this
+     * one.
+     */
     void askForPromises(Effects effects) {
         Recovery merging = recovery;
         if (merging == null) {
@@ -121,7 +125,7 @@ final class Proposer {
         }
         long silent = audience() & ~merging.complete();
         long own = members.bit(self);
-        if ((silent & own) != 0) { // first: its record must be on the disk before anybody hears of the ballot
+        if ((silent & own) != 0) { // first, because the promise must be durable before any peer sees the ballot
             askForPromise(members.seatOf(self), merging, effects);
         }
         for (long left = silent & ~own; left != 0; left &= left - 1) {
@@ -139,7 +143,7 @@ final class Proposer {
         }
     }
 
-    /** Gives the ballot up for good. */
+    /** Gives up the ballot permanently. */
     void abandon() {
         ballot = Ballot.ZERO;
         releases = Ballot.ZERO;
@@ -151,9 +155,9 @@ final class Proposer {
     }
 
     /**
-     * Takes a chunk, and asks at once for what follows it, if it is to be asked for.
+     * Merges a chunk of a promise, and immediately requests the rest if the acceptor requires another request.
      *
-     * @return whether it told something new
+     * @return whether the chunk contained new information
      */
     boolean onPromise(int from, Promise message, Effects effects) {
         Recovery merging = recovery;
@@ -169,7 +173,10 @@ final class Proposer {
         return news;
     }
 
-    /** A slot was learned to be chosen: nothing is proposed there any more, and what lies below belongs to recovery. */
+    /**
+     * Records that a slot was learned as chosen. Nothing more is proposed in it, and all earlier slots are left to
+     * recovery.
+     */
     void onLearned(long slot) {
         Recovery merging = recovery;
         if (merging != null) {
@@ -178,24 +185,27 @@ final class Proposer {
         }
     }
 
-    /** Whether a phase-1 quorum of the configuration of the first open slot has answered completely. */
+    /** Returns whether a phase-1 quorum of the first pending slot's configuration has responded completely. */
     boolean isElected() {
         Recovery merging = recovery;
         return merging != null && members.of(learner.chosenUpTo() + 1).isPhase1Quorum(merging.complete());
     }
 
-    /** The seats that have answered completely. */
+    /** Returns the seats that have responded completely. */
     long answered() {
         return recovery == null ? 0 : recovery.complete();
     }
 
-    /** Whether every slot that phase 1 reported is chosen by now; only then does this node know all that was acknowledged. */
+    /**
+     * Returns whether every slot reported in phase 1 is now chosen. Only then does this node know all acknowledged
+     * commands.
+     */
     boolean isRecovered() {
         Recovery merging = recovery;
         return isElected() && merging != null && learner.chosenUpTo() >= merging.top();
     }
 
-    /** Whether the first open slot can only be learned from somebody else. */
+    /** Returns whether the first pending slot can only be learned from another node. */
     boolean mustFetch() {
         Recovery merging = recovery;
         long slot = learner.chosenUpTo() + 1;
@@ -206,14 +216,17 @@ final class Proposer {
     }
 
     /**
-     * Whether this node has proposed another value there at its present ballot. Then it must not say another word at that
-     * ballot.
+     * Returns whether this node proposed a different value in the slot at its current ballot. If so, it must send
+     * nothing more at that ballot.
      */
     boolean contradicts(long slot, Value chosen) {
         return !isIdle() && log.isVotedAt(slot, ballot) && !log.value(slot).equals(chosen);
     }
 
-    /** Whether this node has proposed, at its present ballot, in a slot up to this one whose choice it does not know. */
+    /**
+     * Returns whether this node has proposed, at its current ballot, in a slot up to this one that it does not know to
+     * be chosen.
+     */
     boolean hasProposedUpTo(long last) {
         for (long slot = learner.chosenUpTo() + 1; !isIdle() && slot <= Math.min(last, log.top()); slot++) {
             if (log.isVotedAt(slot, ballot) && !log.isChosen(slot)) {
@@ -223,7 +236,10 @@ final class Proposer {
         return false;
     }
 
-    /** The rule that replaces "phase 1 is done": asked for each slot, immediately before proposing in it. */
+    /**
+     * Replaces the usual "phase 1 is complete" condition. It is checked for each slot, immediately before proposing in
+     * it.
+     */
     private boolean mayPropose(long slot) {
         Recovery merging = recovery;
         return merging != null
@@ -233,8 +249,8 @@ final class Proposer {
     }
 
     /**
-     * How many fresh slots can be taken now. What is chosen behind a slot that is still open stays in memory, and
-     * counts.
+     * Returns the number of new slots that can be proposed now. Chosen slots after a pending one stay in memory and
+     * count toward the memory limit.
      */
     int openSlots() {
         if (closed || !isElected() || !mayPropose(slotIn) || log.bytes() > parameters.memoryBytesMax()) {
@@ -247,7 +263,7 @@ final class Proposer {
         return (int) (last - slotIn + 1);
     }
 
-    /** From now on nothing fresh is proposed. */
+    /** Stops the proposing of new values. */
     void close() {
         closed = true;
     }
@@ -260,7 +276,7 @@ final class Proposer {
         propose(slotIn++, value, effects);
     }
 
-    /** Proposes again what phase 1 found, and nothing where it found nothing, as far as the window allows. */
+    /** Proposes the values found in phase 1 again, and no-ops in the gaps, as far as the window allows. */
     void proposeRecovered(Effects effects) {
         Recovery merging = recovery;
         if (merging == null) {
@@ -282,7 +298,7 @@ final class Proposer {
         }
     }
 
-    /** Forgets what phase 1 found in slots that are chosen by now. */
+    /** Discards the phase-1 results for slots that are now chosen. */
     void forgetChosen() {
         Recovery merging = recovery;
         if (merging != null) {
@@ -325,7 +341,10 @@ final class Proposer {
         });
     }
 
-    /** Sends again what was open a retransmission time ago, lowest slots first and not all at once, to those that did not vote. */
+    /**
+     * Resends the slots that have been pending for a retransmission interval to the nodes that have not voted for them.
+     * It starts with the lowest slots and sends about one chunk per call.
+     */
     void resend(Effects effects) {
         long bytes = 0;
         for (long slot = learner.chosenUpTo() + 1; slot < Math.min(resendBelow, slotIn); slot++) {
@@ -344,7 +363,7 @@ final class Proposer {
         resendBelow = slotIn;
     }
 
-    /** What was said from a seat counts no more. */
+    /** Discards everything that the seat has reported. */
     void forget(int seat) {
         if (recovery != null) {
             recovery.forget(seat);
@@ -354,7 +373,7 @@ final class Proposer {
         }
     }
 
-    /** Counts the open bytes afresh, after slots were chosen other than by this node's count. */
+    /** Recomputes the bytes in flight after slots became chosen other than through the votes that this node counted. */
     void recountBytesInFlight() {
         bytesInFlight = 0;
         for (long slot = learner.chosenUpTo() + 1; slot < slotIn && slot <= log.top(); slot++) {
@@ -365,8 +384,9 @@ final class Proposer {
     }
 
     /**
-     * Whether the watermark has moved since everybody was told; who asks sees to telling them. While much is in flight
-     * it waits for the next proposal, or for the choice of what is in flight: one of them comes within a round trip.
+     * Returns whether the watermark has advanced since it was last sent to all members, in which case the caller must
+     * send it. While much data is in flight, the watermark waits for the next proposal or for that data to be chosen,
+     * one of which happens within a round trip.
      */
     boolean takeUnsaidWatermark() {
         if (bytesInFlight >= BUSY_BYTES) {
@@ -402,7 +422,8 @@ final class Proposer {
     }
 
     /**
-     * Those whose votes for its own proposal it has counted, for people; it counts no more once the value is chosen.
+     * Returns the seats whose votes this node counted for its own proposal, for diagnostics. Counting stops once the
+     * value is chosen.
      */
     long counted(long slot) {
         return !isIdle() && log.isVotedAt(slot, ballot) ? votes[at(slot)] : 0;
