@@ -90,9 +90,7 @@ final class Learner {
     /** Learns a slot's chosen value from another node. A leader must already have compared it with its own proposal. */
     void learn(long slot, Value value, Effects effects) {
         if (!log.inMemory(slot)) {
-            rebuild(
-                    slot, value,
-                    effects); // ignored if already known; if too far ahead, it is fetched again later
+            rebuild(slot, value, effects); // ignored if already known; if too far ahead, it is fetched again later
             return;
         }
         if (log.isChosen(slot)) {
