@@ -7,30 +7,27 @@ import java.util.List;
 import java.util.ListIterator;
 
 /**
- * Linearizable reads without the leader, on any node ({@code docs/internals/protocol.md} §9). The members that decide
- * about the next slot are asked for the highest slot in which each has seen anything. What was acknowledged before the
- * question had a phase-2 quorum, and a phase-1 quorum meets that: so it lies at or below the highest answer. The read
- * runs behind that slot.
- *
- * <p>If the next slot has other members by then, these are asked as well, and so on: only who decides about the slot
- * behind the answer can say that nothing is there. What takes too long is refused; whoever wants the read can still ask
- * the leader.
+ * Serves linearizable reads on any node, without the leader ({@code docs/internals/protocol.md} §9). The node asks the
+ * voters of the next slot for the highest slot in which each has seen anything. Every command that was acknowledged
+ * before the request had a phase-2 quorum, which intersects every phase-1 quorum, so its slot is at or below the
+ * highest response. The read runs after that slot.
+ * <p>If the following slot has different voters, the node asks them too, and so on: only the voters of the slot after
+ * the result can confirm that it is empty. A read that times out is refused, and the caller can retry it through the
+ * leader.
  */
 final class QuorumReads {
 
-    /** So that reads hardly wait for a round to begin where members are far apart. */
+    /** The maximum number of rounds in flight. It is high so that reads rarely wait for a round on slow networks. */
     static final int ROUNDS_MAX = 16;
 
     /**
-     * A question that is under way.
-     *
-     * @param number its number, which no other has, and none had in an earlier life of the node: a late answer counts
-     *     for nothing
-     * @param reads what it is for
-     * @param asked who decides about the slot behind {@code from}
-     * @param answered the seats from which an answer came
-     * @param upTo the highest slot that any of these has seen; the read runs behind it
-     * @param ticks how many are left until it is given up
+     * A round of requests in flight.
+     * @param number unique across all rounds and restarts of the node, so that late responses are ignored
+     * @param reads the tokens of the reads that the round serves
+     * @param asked the voters of the slot after {@code from}
+     * @param answered the seats that have responded
+     * @param upTo the highest slot that any of them has seen; the reads run after it
+     * @param ticks the ticks left until the round times out
      */
     record Round(long number, List<Long> reads, Electorate asked, long answered, long upTo, int ticks) {
 
@@ -56,10 +53,9 @@ final class QuorumReads {
     }
 
     /**
-     * Everything, as a value.
-     *
-     * @param waiting reads that came since the last round began
-     * @param asking the rounds under way, the oldest first
+     * The complete state, as a value.
+     * @param waiting the reads that arrived since the last round began
+     * @param asking the rounds in flight, oldest first
      * @param begun the number of the last round
      */
     record State(List<Long> waiting, List<Round> asking, long begun) implements ReplicaState.Part {}
@@ -89,7 +85,7 @@ final class QuorumReads {
         return waiting.isEmpty() && asking.isEmpty();
     }
 
-    /** Asks for the reads that wait, and lets those go whose answer is complete. */
+    /** Starts a round for the waiting reads, and releases the reads whose round is complete. */
     void endTurn(Effects effects) {
         if (!waiting.isEmpty() && asking.size() < ROUNDS_MAX) {
             asking.add(ask(waiting, patienceTicks, effects));
@@ -108,8 +104,8 @@ final class QuorumReads {
     }
 
     /**
-     * What this node has handed to its state machine is chosen: the question begins behind that, where it knows who
-     * decides. Reads are numbered from where no earlier life of the node was, and so are the questions.
+     * Starts a round after the last slot passed to the state machine: that slot is chosen, and the voters of the next
+     * one are known. Round numbers derive from read tokens, which do not repeat across restarts.
      */
     private Round ask(List<Long> reads, int ticks, Effects effects) {
         long from = learner.handedOut();
@@ -123,7 +119,7 @@ final class QuorumReads {
         return own == 0 || !knowsAll() ? round : round.with(own, seen());
     }
 
-    /** A disk that has lost votes cannot say which was the last. */
+    /** A node whose disk has lost votes cannot report its highest vote. */
     private boolean knowsAll() {
         return log.unknown().isEmpty();
     }
@@ -143,16 +139,16 @@ final class QuorumReads {
                 round -> round.number() == answer.round() ? round.with(members.bit(from), answer.upTo()) : round);
     }
 
-    /** Gives up what takes too long: members that do not answer, or a slot in which nothing is chosen. */
+    /** Refuses the reads that time out because members do not respond or a slot is not chosen. */
     void onTick(Effects effects) {
         asking.replaceAll(Round::later);
         asking.stream().filter(Round::isOver).forEach(round -> round.reads().forEach(effects::readRefused));
         asking.removeIf(Round::isOver);
     }
 
-    /** This node leads, and confirms reads by its own rounds. */
+    /** Refuses all reads, because this node is now the leader and confirms reads with its own rounds. */
     void refuseAll(Effects effects) {
-        if (!isIdle()) { // as it is in nearly every turn
+        if (!isIdle()) { // avoids work in the common case
             asking.forEach(round -> round.reads().forEach(effects::readRefused));
             waiting.forEach(effects::readRefused);
             asking.clear();
@@ -160,7 +156,7 @@ final class QuorumReads {
         }
     }
 
-    /** What was said from a seat counts no more. */
+    /** Discards the responses from a seat. */
     void forget(int seat) {
         asking.replaceAll(round -> round.without(1L << seat));
     }

@@ -1,19 +1,18 @@
 package dev.multipaxos.core;
 
 /**
- * Which sets of voters decide: {@code phase1} votes elect, {@code phase2} votes choose, and the two always meet (Howard et
- * al., "Flexible Paxos"). A voter is a member, or a zone where members have zones ({@link Configuration}).
- *
- * @param voters how many voters there are
- * @param phase1 how many must promise
- * @param phase2 how many must accept
+ * The quorum sizes: {@code phase1} votes elect a leader, {@code phase2} votes choose a value, and the two quorums
+ * always intersect (Howard et al., "Flexible Paxos"). A voter is a member, or a zone if the members have zones ({@link
+ * Configuration}).
+ * @param voters the number of voters
+ * @param phase1 the number of voters that must promise
+ * @param phase2 the number of voters that must accept
  */
 public record Quorums(int voters, int phase1, int phase2) {
 
     /**
-     * Checks that the quorums meet.
-     *
-     * @throws IllegalArgumentException if two of them could miss each other, or one cannot be reached
+     * Checks that the quorums intersect.
+     * @throws IllegalArgumentException if two quorums could be disjoint, or a size is out of range
      */
     public Quorums {
         if (voters < 1 || phase1 < 1 || phase2 < 1 || phase1 > voters || phase2 > voters) {
@@ -28,9 +27,8 @@ public record Quorums(int voters, int phase1, int phase2) {
     }
 
     /**
-     * Any majority, in both phases.
-     *
-     * @param voters how many voters there are
+     * Returns majority quorums for both phases.
+     * @param voters the number of voters
      * @return the quorum system
      */
     public static Quorums majority(int voters) {

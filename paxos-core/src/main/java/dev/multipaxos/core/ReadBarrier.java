@@ -6,35 +6,34 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Linearizable reads by leader confirmation ({@code docs/internals/protocol.md} §9): the leader notes its chosen
- * prefix, <i>then</i> hears from a phase-2 quorum that nobody promised a higher ballot. One round serves all reads that
- * wait when it begins, and a few rounds are under way at a time. Whoever answers a round confirms those before it, too.
+ * Serves linearizable reads by confirming leadership ({@code docs/internals/protocol.md} §9). The leader records its
+ * chosen prefix, and <i>then</i> a phase-2 quorum confirms that it has promised no higher ballot. One round serves all
+ * reads that are waiting when it begins, and several rounds can be in flight. A response to a round also confirms all
+ * earlier rounds.
  */
 final class ReadBarrier {
 
     /**
-     * So that reads hardly wait for a round to begin where members are far apart; where they are near, fewer are ever
-     * under way.
+     * The maximum number of rounds in flight. It is high so that reads rarely wait for a round on slow networks; fast
+     * networks do not reach it.
      */
     static final int ROUNDS_MAX = 16;
 
     /**
-     * A round that waits for answers.
-     *
-     * @param number its number at this ballot
-     * @param noted the chosen prefix when it began
-     * @param reads what it is for
-     * @param judges who decided about the next slot then: only they know whether this node was still the leader
+     * A round that awaits responses.
+     * @param number the number of the round within this ballot
+     * @param noted the end of the chosen prefix when the round began
+     * @param reads the tokens of the reads that the round serves
+     * @param judges the voters of the next slot at that time; only they can confirm that this node was still the leader
      */
     record Round(long number, long noted, List<Long> reads, Electorate judges) {}
 
     /**
-     * Everything, as a value.
-     *
-     * @param waiting reads that came since the last round began
-     * @param asking the rounds under way, the oldest first
+     * The complete state, as a value.
+     * @param waiting the reads that arrived since the last round began
+     * @param asking the rounds in flight, oldest first
      * @param begun the number of the last round at this ballot
-     * @param confirmed for each seat, the last round that was answered from it; 0 if none of these was
+     * @param confirmed for each seat, the last round that it confirmed; 0 if it confirmed none of those in flight
      */
     record State(List<Long> waiting, List<Round> asking, long begun, List<Long> confirmed)
             implements ReplicaState.Part {}
@@ -56,15 +55,14 @@ final class ReadBarrier {
         waiting.add(token);
     }
 
-    /** The last round, if it waits for answers, or 0. */
+    /** Returns the number of the last round if it awaits responses, otherwise 0. */
     long openRound() {
         return asking.isEmpty() ? 0 : begun;
     }
 
     /**
-     * Begins a round if reads wait and not too many are under way.
-     *
-     * @param chosenUpTo everything acknowledged so far is at or below it
+     * Begins a round if reads are waiting and the limit on rounds in flight allows it.
+     * @param chosenUpTo an upper bound on the slots acknowledged so far
      * @return true if a round began that needs heartbeats
      */
     boolean begin(long chosenUpTo, Effects effects) {
@@ -77,7 +75,7 @@ final class ReadBarrier {
         return !asking.isEmpty();
     }
 
-    /** A member's promise is not above our ballot, as of after the round began. */
+    /** Records that a member had promised no higher ballot at some time after the round began. */
     void onHeartbeatAck(int from, HeartbeatAck message, Effects effects) {
         confirm(from, message.readRound(), effects);
     }
@@ -99,12 +97,12 @@ final class ReadBarrier {
         }
     }
 
-    /** What was said from a seat counts no more. */
+    /** Discards the confirmations from a seat. */
     void forget(int seat) {
         confirmed.forget(seat);
     }
 
-    /** Leadership is over: nothing can be confirmed any more. */
+    /** Refuses all reads, because this node is no longer the leader. */
     void refuseAll(Effects effects) {
         asking.forEach(round -> round.reads().forEach(effects::readRefused));
         waiting.forEach(effects::readRefused);

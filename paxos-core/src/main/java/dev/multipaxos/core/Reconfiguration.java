@@ -4,20 +4,20 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a leader does for a change of the members ({@code docs/internals/membership.md} §3): it proposes one that is asked for as soon as the
- * new members can take over, lets it take effect, and has the log say when those before are not needed any more. Whoever leads goes on where
- * another has stopped. Owned by its {@link Replica}.
+ * The leader's part in a membership change ({@code docs/internals/membership.md} §3). The leader proposes a requested
+ * change as soon as the new members can take over, drives it until it takes effect, and records in the log when the
+ * former members are no longer needed. A new leader resumes where its predecessor stopped. Owned by its {@link
+ * Replica}.
  */
 final class Reconfiguration {
 
     /**
-     * Everything, as a value.
-     *
-     * @param wanted the change that is asked for, until it is in the log
-     * @param unable who could keep no values for now
-     * @param proposedIn the slot in which it was proposed at this ballot; 0 if it was not
-     * @param settledIn the slot in which it was proposed at this ballot that the last change is settled; 0 if it was not
-     * @param patience for each seat how many ticks ago what was heard counts as lately
+     * The complete state, as a value.
+     * @param wanted the requested change, until it is in the log
+     * @param unable the nodes that currently cannot store values
+     * @param proposedIn the slot in which the change was proposed at this ballot, or 0
+     * @param settledIn the slot in which settling the last change was proposed at this ballot, or 0
+     * @param patience for each seat, the remaining ticks for which its last response counts as recent
      */
     record State(
             Value.@Nullable Reconfigure wanted,
@@ -57,7 +57,7 @@ final class Reconfiguration {
         this.compaction = compaction;
     }
 
-    /** A change is asked for; null: none is any more. What was proposed stays proposed. */
+    /** Sets the requested change; null withdraws the request. A change that was already proposed is not revoked. */
     void want(Value.@Nullable Reconfigure change, List<Integer> unableNow) {
         unable = unableNow;
         if (change == null || !change.equals(wanted)) {
@@ -70,18 +70,18 @@ final class Reconfiguration {
         }
     }
 
-    /** Leadership is over; whoever leads next is asked again. */
+    /** Drops the request when leadership ends. The requester repeats it to the next leader. */
     void abandon() {
         want(null, List.of());
         settledIn = 0;
     }
 
-    /** Whether the change that is asked for was proposed at this ballot. */
+    /** Returns whether the requested change was proposed at this ballot. */
     boolean hasProposed() {
         return wanted != null && proposedIn != 0;
     }
 
-    /** A node has answered to this leader. */
+    /** Records that a node has responded to this leader. */
     void hear(int node) {
         if (wanted != null) {
             patience.set(members.seatOf(node), parameters.electionTicks());
@@ -98,18 +98,18 @@ final class Reconfiguration {
         }
     }
 
-    /** Whether this leader was removed, and everybody else can do without it. */
+    /** Returns whether this leader was removed and the remaining members no longer need it. */
     boolean isDismissed() {
         return members.register().isSettled() && !members.register().isMember(self);
     }
 
-    /** Whether answers to this leader's ballot are missing that it needs for slots to come. */
+    /** Returns whether this leader lacks responses to its ballot that it needs for future slots. */
     boolean lacksAnswers() {
         long answered = proposer.answered();
         return !members.latest().isPhase1Quorum(answered) || (wanted != null && awaited(wanted) != null);
     }
 
-    /** Proposes what is due, behind the commands that have come. */
+    /** Proposes the next step of the change, after the commands of this turn. */
     void endTurn(Effects effects) {
         if (!members.register().isSettled()) {
             settle(effects);
@@ -121,7 +121,10 @@ final class Reconfiguration {
         }
     }
 
-    /** Without traffic a change would never take effect: nothing is proposed in the slots that the members before it decide about. */
+    /**
+     * Fills the remaining slots of the former members with no-ops, because otherwise a change would never take effect
+     * in an idle cluster. Then proposes to settle the change.
+     */
     private void settle(Effects effects) {
         long version = members.register().version();
         long last = version + parameters.alpha() - 1;
@@ -137,7 +140,7 @@ final class Reconfiguration {
 
     private void propose(Value.Reconfigure change, Effects effects) {
         if (members.register().problem(change) != null) {
-            want(null, List.of()); // it took effect, or another one did
+            want(null, List.of()); // this change or another one has taken effect
         } else if (proposedIn == 0) {
             proposer.invite(seats(change));
             if (proposer.isRecovered() && proposer.openSlots() > 0 && awaited(change) == null) {
@@ -147,7 +150,7 @@ final class Reconfiguration {
         }
     }
 
-    /** The seats of those who decide then; a node that was never heard of has none. */
+    /** Returns the seats of the new configuration's voters. A node that has never been heard from has no seat. */
     private long seats(Value.Reconfigure change) {
         long seats = 0;
         for (Voter voter : change.members().voters()) {
@@ -157,10 +160,9 @@ final class Reconfiguration {
     }
 
     /**
-     * What a change waits for, before it is proposed: all new members, as long as they lag, and enough members to go on with. That it is safe
-     * does not depend on this; that the new members choose anything does.
-     *
-     * @return null if it waits for nobody
+     * Finds the node that a change waits for before it is proposed. Every new member must have caught up, and enough
+     * members must respond to form both quorums. This is needed for liveness, not for safety.
+     * @return null if the change is ready
      */
     private @Nullable Awaited awaited(Value.Reconfigure change) {
         Awaited silent = null;
@@ -185,7 +187,7 @@ final class Reconfiguration {
         return next.isPhase1Quorum(ready) && next.isPhase2Quorum(ready) ? null : silent;
     }
 
-    /** What the change that is asked for waits for; null if there is none, or if it is in the log. */
+    /** Returns the node that the requested change waits for; null if there is no request or it was proposed. */
     @Nullable
     Awaited awaited() {
         return wanted == null || proposedIn != 0 ? null : awaited(wanted);

@@ -1,15 +1,14 @@
 package dev.multipaxos.core;
 
 /**
- * What an acceptor writes to its disk, in this order, and reads back in the same order after a restart.
- *
+ * A record of an acceptor's journal (write-ahead log). After a restart, records are read in the order in which they
+ * were written.
  * @see Replay
  */
 public sealed interface Record {
 
     /**
-     * Nothing below this ballot is accepted or promised any more.
-     *
+     * A promise not to accept or promise any lower ballot.
      * @param ballot the promised ballot
      */
     record Promised(Ballot ballot) implements Record {}
@@ -24,25 +23,22 @@ public sealed interface Record {
     record Accepted(long slot, Ballot ballot, Value value) implements Record {}
 
     /**
-     * A choice learned from others; never a vote.
-     *
+     * A chosen value that was learned from other nodes. It never counts as a vote.
      * @param slot the slot
      * @param value the chosen value
      */
     record Chosen(long slot, Value value) implements Record {}
 
     /**
-     * Every slot up to this one is chosen, and what the log holds there is the choice. Written after every entry that it
-     * covers: it may lag, it never lies.
-     *
+     * States that every slot up to this one is chosen, and that the log holds the chosen values. It is written after
+     * every entry that it covers, so it may lag but is never wrong.
      * @param slot the last slot of the prefix
      */
     record ChosenUpTo(long slot) implements Record {}
 
     /**
-     * A durable snapshot that came from another member stands for every slot up to this one: they are chosen, and the log need
-     * not hold them.
-     *
+     * States that a durable snapshot from another member covers every slot up to this one. These slots are chosen, and
+     * the log need not hold them.
      * @param slot the last slot of the snapshot
      */
     record Installed(long slot) implements Record {}

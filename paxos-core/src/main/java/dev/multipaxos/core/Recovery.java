@@ -9,20 +9,19 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Merges what the acceptors answer to one ballot, slot by slot, apart from the log ({@code docs/internals/protocol.md} §5). It lives as
- * long as the ballot: an answer that comes late is merged too.
+ * Merges the acceptors' promises for one ballot, slot by slot, separately from the log ({@code
+ * docs/internals/protocol.md} §5). It lives as long as the ballot, so late responses are merged too.
  */
 final class Recovery {
 
     /**
-     * Everything, as a value.
-     *
-     * @param fromSlot the first slot asked about
-     * @param covered for each seat, what its answers spoke of
+     * The complete state, as a value.
+     * @param fromSlot the first requested slot
+     * @param covered for each seat, the slots that its responses covered
      * @param chosenUpTo for each seat, the chosen prefix that it reported
-     * @param unknown for each seat, the slots of which it has lost what it held
-     * @param merged the entry of the highest ballot in each slot, ascending
-     * @param top the highest slot that anybody reported
+     * @param unknown for each seat, the slots whose records it has lost
+     * @param merged the entry with the highest ballot in each slot, in slot order
+     * @param top the highest slot that any acceptor reported
      */
     record State(
             long fromSlot,
@@ -33,12 +32,12 @@ final class Recovery {
             long top) {}
 
     private final long fromSlot;
-    private SlotRanges[] covered; // this and what follows by seat
+    private SlotRanges[] covered; // this and the following arrays are indexed by seat
     private long[] chosenUpTo;
     private UnknownSlots[] unknown;
-    private SlotRanges[] told; // what its answers covered or named as lost
+    private SlotRanges[] told; // the slots that were covered or reported as lost
     private final TreeMap<Long, Entry> merged = new TreeMap<>();
-    private long complete; // seats whose answer has no gap
+    private long complete; // the seats whose response has no gap
     private long top;
 
     Recovery(int seats, long fromSlot) {
@@ -64,7 +63,7 @@ final class Recovery {
         }
     }
 
-    /** What was told from a seat counts no more. What was found stays: it was proposed, whoever told of it. */
+    /** Discards the responses from a seat. Merged entries stay, because they were proposed regardless of the sender. */
     void forget(int seat) {
         if (seat < covered.length) {
             covered[seat] = SlotRanges.EMPTY;
@@ -105,9 +104,8 @@ final class Recovery {
     }
 
     /**
-     * Takes one chunk from a seat; how often, and in which order, does not matter.
-     *
-     * @return whether it told something new
+     * Merges one chunk of a promise from a seat. Duplicates and reordering are harmless.
+     * @return whether the chunk covered new slots
      */
     boolean onPromise(int seat, Promise message) {
         if (message.fromSlot() != fromSlot) {
@@ -132,12 +130,12 @@ final class Recovery {
         return !told[seat].equals(before);
     }
 
-    /** This slot is chosen, as somebody else told. */
+    /** Records that another message has reported this slot as chosen. */
     void raiseTop(long slot) {
         top = Math.max(top, slot);
     }
 
-    /** A choice beats every vote; among votes the highest ballot wins. */
+    /** A chosen entry wins over every vote. Among votes, the highest ballot wins. */
     private static Entry higher(Entry one, Entry other) {
         if (one.chosen() != other.chosen()) {
             return one.chosen() ? one : other;
@@ -148,7 +146,7 @@ final class Recovery {
         return one.ballot().isBelow(other.ballot()) ? other : one;
     }
 
-    /** The first slot of which a seat, whose answer is not complete, has told nothing. */
+    /** Returns the first slot that is missing from a seat's incomplete response. */
     long resumeAt(int seat) {
         if (seat >= told.length) {
             return fromSlot;
@@ -157,7 +155,7 @@ final class Recovery {
         return slot == firstOpen(seat) ? fromSlot : slot;
     }
 
-    /** What is chosen there leaves no gap. */
+    /** Slots in the seat's chosen prefix do not count as a gap. */
     private long firstOpen(int seat) {
         return Math.max(fromSlot, chosenUpTo[seat] + 1);
     }
@@ -172,27 +170,27 @@ final class Recovery {
         }
     }
 
-    /** The seats that answered without a gap; which of them count in a slot is for {@link #decides} to say. */
+    /** Returns the seats that responded without a gap. {@link #decides} determines which of them count in a slot. */
     long complete() {
         return complete;
     }
 
-    /** The highest slot that anybody said anything about. */
+    /** Returns the highest slot that any node has reported. */
     long top() {
         return top;
     }
 
-    /** What was reported of a slot, or null if everybody who answered completely says that it is empty. */
+    /** Returns the merged entry of a slot, or null if all complete responses report it as empty. */
     @Nullable
     Entry entry(long slot) {
         return merged.get(slot);
     }
 
     /**
-     * Whether what was merged decides what may be proposed in a slot. A slot in a chosen prefix that somebody reported is
-     * chosen, with a value that this report does not carry: it is fetched, unless a phase-1 quorum that does not know of
-     * the choice has answered; then their votes tell the value. A member that has lost what it held in a slot counts there only
-     * beside another that tells what nothing that was lost can outdo.
+     * Returns whether the merged promises determine what may be proposed in a slot. A slot in a reported chosen prefix
+     * is chosen, but the report does not carry its value. That value must be fetched, unless a phase-1 quorum that is
+     * unaware of the choice has responded, in which case their votes determine it. A member that has lost its records
+     * of a slot counts there only if another member reported an entry that no lost vote could supersede.
      */
     boolean decides(long slot, Electorate electorate) {
         long votes = 0;
@@ -213,9 +211,9 @@ final class Recovery {
         return entry != null && (entry.chosen() || !entry.ballot().isBelow(lost));
     }
 
-    /** Forgets entries that are chosen by now. */
+    /** Discards the entries of slots that have been chosen since. */
     void forgetUpTo(long slot) {
-        if (!merged.isEmpty()) { // it is asked in every turn, and a view of the map is an object
+        if (!merged.isEmpty()) { // this runs in every turn, and a map view allocates
             merged.headMap(slot, true).clear();
         }
     }

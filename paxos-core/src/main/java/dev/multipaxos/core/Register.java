@@ -5,20 +5,19 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a prefix of the log says of the members: a pure function of it, the same on every node ({@code docs/internals/membership.md} §2).
- * Immutable.
- *
- * @param version the slot of the last change that took effect; 0: the members are the founders
- * @param former who decides about the slots below {@code version} + α, and keeps what was chosen there; null once that is held by
- *     {@code members}
- * @param members who decides about all later slots
- * @param named every node id that was ever a member's, as a set of numbers
- * @param changes the first change that took effect and the last ones, the eldest first, at most {@link #CHANGES_MAX}
+ * The membership state that results from a prefix of the log ({@code docs/internals/membership.md} §2). It is a pure
+ * function of that prefix, and so is the same on every node. Immutable.
+ * @param version the slot of the last change that took effect; 0 for the initial members
+ * @param former the configuration that votes on the slots below {@code version} + α and keeps their values; null once
+ *     {@code members} hold those values
+ * @param members the configuration that votes on all later slots
+ * @param named the id of every node that has ever been a member
+ * @param changes the first change that took effect and the most recent ones, oldest first, at most {@link #CHANGES_MAX}
  */
 public record Register(
         long version, @Nullable Configuration former, Configuration members, SlotRanges named, List<Change> changes) {
 
-    /** So many changes are remembered by their ids. */
+    /** The maximum number of changes whose ids are remembered. */
     public static final int CHANGES_MAX = 64;
 
     /**
@@ -29,15 +28,14 @@ public record Register(
      */
     public record Change(long id, long slot) {}
 
-    /** Freezes the list. */
+    /** Makes an immutable copy of the list of changes. */
     public Register {
         changes = List.copyOf(changes);
     }
 
     /**
-     * Says what an empty log says.
-     *
-     * @param founders the founding members
+     * Returns the membership state of an empty log.
+     * @param founders the initial members
      * @return the register
      */
     public static Register founded(Configuration founders) {
@@ -52,16 +50,15 @@ public record Register(
         return all;
     }
 
-    /** {@return whether the members hold all that was chosen before they decided} */
+    /** {@return whether the current members hold every value that was chosen before they began to vote} */
     public boolean isSettled() {
         return former == null;
     }
 
     /**
-     * Finds out who decides about a slot behind the prefix that this was read from.
-     *
+     * Returns the configuration that votes on a slot after this register's prefix.
      * @param slot the slot
-     * @param alpha the window
+     * @param alpha the pipeline window, in slots
      * @return the configuration
      */
     public Configuration at(long slot, int alpha) {
@@ -70,9 +67,8 @@ public record Register(
 
     /**
      * Finds a change by its id.
-     *
-     * @param id the id
-     * @return the slot in which it took effect; 0 if it has not, or so long ago that it is forgotten
+     * @param id the id of the change
+     * @return the slot in which it took effect; 0 if it has not, or if it is too old to be remembered
      */
     public long slotOf(long id) {
         for (Change change : changes) {
@@ -84,38 +80,35 @@ public record Register(
     }
 
     /**
-     * Tells whether a change may be forgotten by now.
-     *
-     * @param base a version of the members
-     * @return whether the changes that were made from it or later are more than are remembered
+     * Checks whether a change may have dropped out of {@link #changes}.
+     * @param base the membership version that the change was based on
+     * @return whether more changes have been made since that version than are remembered
      */
     public boolean mayHaveForgotten(long base) {
         return changes.size() == CHANGES_MAX && changes.get(1).slot() > base;
     }
 
     /**
-     * {@return the id of the first change that took effect; 0 if there was none. Clusters that were founded alike, the second
-     * one by mistake, differ in it}
+     * {@return the id of the first change that took effect, or 0 if there was none} It distinguishes two clusters that
+     * were bootstrapped with the same configuration by mistake.
      */
     public long firstChange() {
         return changes.isEmpty() ? 0 : changes.get(0).id();
     }
 
     /**
-     * Tells whether this cannot be the same log.
-     *
-     * @param other the {@link #firstChange} of which another node knows
-     * @return whether both know one, and not the same
+     * Checks whether another node's log has a different history.
+     * @param other the other node's {@link #firstChange}
+     * @return whether both nodes know a first change, and the two differ
      */
     public boolean isOtherThan(long other) {
         return firstChange() != 0 && other != 0 && firstChange() != other;
     }
 
     /**
-     * Tells which storage a member has.
-     *
+     * Returns the storage id of a member.
      * @param node a node id
-     * @return its storage; 0 if it is no member, or a founder of whom the log does not say it
+     * @return the storage id; 0 if the node is not a member, or is an initial member whose storage is not in the log
      */
     public long storage(int node) {
         long storage = members.storage(node);
@@ -123,31 +116,28 @@ public record Register(
     }
 
     /**
-     * Tells whether a node decides, or did until everything is held by those who do now.
-     *
+     * Checks whether a node is a current member, or a former member of a change that is not yet settled.
      * @param node a node id
-     * @return whether it is needed
+     * @return whether the cluster needs the node
      */
     public boolean isMember(int node) {
         return members.contains(node) || (former != null && former.contains(node));
     }
 
     /**
-     * Tells whether no other node is needed for anything.
-     *
+     * Checks whether a node is the only one that the cluster needs.
      * @param node a node id
-     * @return whether it is the only one that decides, and was before if that still counts
+     * @return whether it is the only member, and also the only former member if the last change is not yet settled
      */
     public boolean isOnly(int node) {
         return isOnly(members, node) && (former == null || isOnly(former, node));
     }
 
     /**
-     * Tells whether no other node can lead for long: it decides alone, or did when the last change was made, of which others hear from it
-     * alone.
-     *
+     * Checks whether a node is the only possible leader. That holds if it is the only member, or was the only member
+     * before an unsettled change, of which the other nodes can learn only from it.
      * @param node a node id
-     * @return whether it has to lead, however badly it can
+     * @return whether the node has to lead even if it is unhealthy
      */
     public boolean mustLead(int node) {
         return isOnly(members, node) || (former != null && isOnly(former, node));
@@ -158,27 +148,25 @@ public record Register(
     }
 
     /**
-     * Tells whether a node was a member and is none any more, for ever.
-     *
+     * Checks whether a node has been permanently removed.
      * @param node a node id
-     * @return whether its id was used up
+     * @return whether the id belonged to a member and can never be used again
      */
     public boolean isRemoved(int node) {
         return !isMember(node) && named.containsAll(node, node);
     }
 
     /**
-     * Reads the next value of the log.
-     *
-     * @param slot its slot
+     * Applies the next value of the log.
+     * @param slot the slot of the value
      * @param value the value
-     * @return what the log says then
+     * @return the resulting membership state
      */
     public Register after(long slot, Value value) {
         if (value instanceof Value.Reconfigure change && problem(change) == null) {
             List<Change> latest = new ArrayList<>(changes);
             if (latest.size() == CHANGES_MAX) {
-                latest.remove(1); // the first tells histories apart for ever
+                latest.remove(1); // the first change is kept to distinguish histories
             }
             latest.add(new Change(change.change(), slot));
             return new Register(slot, members, change.members(), withAll(named, change.members()), latest);
@@ -189,10 +177,10 @@ public record Register(
     }
 
     /**
-     * Says why a change would have no effect if it were the next value. Each reason is one that all nodes find in the same slot.
-     *
+     * Explains why a change would have no effect if it were the next value. All nodes find the same reason in the same
+     * slot.
      * @param change the change
-     * @return the end of a sentence that begins with the change; null if it takes effect
+     * @return the end of a sentence whose subject is the change; null if the change would take effect
      */
     public @Nullable String problem(Value.Reconfigure change) {
         if (slotOf(change.change()) != 0) {

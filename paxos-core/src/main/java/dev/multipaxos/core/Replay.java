@@ -8,12 +8,12 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Folds a journal into what a replica starts from. Chosen slots are handed out in order on the way, so that a long journal needs
- * no more memory than the slots that were open at once.
+ * Rebuilds a replica's initial state from its journal. Chosen slots are executed in order during the replay, so a long
+ * journal needs memory only for the slots that were open at the same time.
  */
 public final class Replay {
 
-    /** Takes the chosen slots: 1, 2, 3 … with no gap. */
+    /** Receives the chosen slots in order, without gaps. */
     @FunctionalInterface
     public interface Execute {
         /**
@@ -29,40 +29,37 @@ public final class Replay {
     private final TreeMap<Long, Entry> entries = new TreeMap<>(); // above base
     private Ballot promised = Ballot.ZERO;
     private long executed;
-    private long base; // chosen up to here; above executed once a value was missing
-    private long excused; // up to here a value may be missing: a snapshot stood for it
+    private long base; // the end of the chosen prefix; above executed once a value was missing
+    private long excused; // values up to here may be missing, because a snapshot covered them
     private SlotRanges lost = SlotRanges.EMPTY;
     private UnknownSlots unknown = UnknownSlots.NONE;
     private @Nullable Register register; // up to executed
 
     /**
-     * Begins with an empty journal that was never trimmed.
-     *
-     * @param executed the last slot that the state machine has executed; the records of slots up to there are passed over
-     * @param execute gets the chosen slots above
+     * Creates a replay of a journal that was never trimmed.
+     * @param executed the last slot that the state machine has executed; records of slots up to it are skipped
+     * @param execute receives the chosen slots above {@code executed}
      */
     public Replay(long executed, Execute execute) {
         this(executed, 0, execute);
     }
 
     /**
-     * Begins with an empty journal.
-     *
-     * @param executed the last slot that the state machine has executed; the records of slots up to there are passed over
-     * @param trimmedUpTo all slots up to here are chosen, and their records may be gone
-     * @param execute gets the chosen slots above {@code executed}, as far as there is no value missing
+     * Creates a replay of a journal that may have been trimmed.
+     * @param executed the last slot that the state machine has executed; records of slots up to it are skipped
+     * @param trimmedUpTo all slots up to this one are chosen, and their records may have been deleted
+     * @param execute receives the chosen slots above {@code executed}, up to the first missing value
      */
     public Replay(long executed, long trimmedUpTo, Execute execute) {
         this(executed, trimmedUpTo, null, execute);
     }
 
     /**
-     * Begins with an empty journal, where the members may change.
-     *
-     * @param executed the last slot that the state machine has executed; the records of slots up to there are passed over
-     * @param trimmedUpTo all slots up to here are chosen, and their records may be gone
-     * @param register what the log says of the members up to {@code executed}; null where they never change
-     * @param execute gets the chosen slots above {@code executed}, as far as there is no value missing
+     * Creates a replay that also tracks membership changes.
+     * @param executed the last slot that the state machine has executed; records of slots up to it are skipped
+     * @param trimmedUpTo all slots up to this one are chosen, and their records may have been deleted
+     * @param register the membership state as of {@code executed}; null if the members never change
+     * @param execute receives the chosen slots above {@code executed}, up to the first missing value
      */
     public Replay(long executed, long trimmedUpTo, @Nullable Register register, Execute execute) {
         this.executed = executed;
@@ -73,10 +70,9 @@ public final class Replay {
     }
 
     /**
-     * Takes the next record.
-     *
+     * Replays the next record.
      * @param record the record
-     * @throws InvariantViolation if it contradicts those before it
+     * @throws InvariantViolation if it contradicts earlier records
      */
     public void record(Record record) {
         if (record instanceof Record.Promised promise) {
@@ -96,17 +92,16 @@ public final class Replay {
     }
 
     /**
-     * Hears that records are lost whose place in the order is here. A vote that was read before may have been followed by one
-     * of them, and counts as lost, too; a choice stays a choice. None of the votes that were lost is of a higher ballot than
-     * what was promised behind them: that is the same at every start, so nothing needs to be written about it.
-     *
-     * @param slotFrom the first slot that they may have touched; 0 if they touched none
-     * @param slotTo the last slot that they may have touched; 0 if they touched none
-     * @param promisedBehind what was promised behind them
+     * Reports that records were lost at this position in the journal. An earlier vote may have been superseded by a
+     * lost record, so it counts as lost too; chosen values stay valid. No lost vote has a higher ballot than the
+     * promise that follows the lost records. That bound is the same at every start, so it need not be written.
+     * @param slotFrom the first slot that the lost records may have affected; 0 if they affected none
+     * @param slotTo the last slot that they may have affected; 0 if they affected none
+     * @param promisedBehind the ballot that was promised after the lost records
      */
     public void damaged(long slotFrom, long slotTo, Ballot promisedBehind) {
         promised = promised.max(promisedBehind);
-        forgetVotesUpTo(excused); // that a snapshot was installed may be among what is lost
+        forgetVotesUpTo(excused); // the record of an installed snapshot may be among those lost
         if (slotTo == 0) {
             return;
         }
@@ -120,12 +115,12 @@ public final class Replay {
         }
     }
 
-    /** A snapshot stood for these slots, and hid whether what this node had voted for is what was chosen. */
+    /** Drops the votes in slots that a snapshot covered, because it is unknown whether those values were chosen. */
     private void forgetVotesUpTo(long slot) {
         entries.headMap(slot, true).values().removeIf(entry -> !entry.chosen());
     }
 
-    /** {@return all slots of which records were lost, chosen ones too: what the journal says of them may not be the last word} */
+    /** {@return all slots that have lost records, including chosen slots} The journal may be out of date for them. */
     public SlotRanges lost() {
         return lost;
     }
@@ -166,7 +161,7 @@ public final class Replay {
         }
     }
 
-    /** Goes over slots that are chosen and whose value is missing, in one leap where a snapshot stood for them. */
+    /** Skips chosen slots whose values are missing. A range that a snapshot covered is skipped in one step. */
     private long endOfHole(long chosenUpTo) {
         long first = base + 1;
         if (first <= excused) {
@@ -182,9 +177,8 @@ public final class Replay {
     }
 
     /**
-     * Ends the journal.
-     *
-     * @return what a replica starts from; everything up to its {@code executed} was handed out
+     * Finishes the replay.
+     * @return the replica's initial state; all slots up to its {@code executed} have been executed
      */
     public Durable finish() {
         onChosenUpTo(excused);

@@ -22,10 +22,10 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One member of one group: hands what happens to the role that it concerns, and sees that the roles agree. It does nothing by
- * itself: inputs go in, {@link Effects} are called. The same state and the same input have the same outcome.
- *
- * <p>Not thread-safe; one thread owns it. After an {@link InvariantViolation} it must not be used any more.
+ * The protocol state machine of one member of one group. It dispatches each input to the role that handles it and keeps
+ * the roles consistent. It is passive and deterministic: inputs cause calls to {@link Effects}, and the same state and
+ * input always give the same result.
+ * <p>Not thread-safe; one thread owns it. It must not be used after an {@link InvariantViolation}.
  */
 public final class Replica {
 
@@ -47,25 +47,25 @@ public final class Replica {
     private final Message.Handler receiver = new Receiver();
 
     /**
-     * Starts a replica from its disk, where nobody asks for storages.
-     *
-     * @param self this node
-     * @param founders who decides until the log says otherwise
-     * @param parameters the numbers to run with
-     * @param restored what the disk says; {@link Durable#EMPTY} the first time. The state machine has done its {@code executed}
+     * Creates a replica from its durable state, without a storage id.
+     * @param self this node's id
+     * @param founders the configuration that applies until the log changes it
+     * @param parameters the protocol parameters
+     * @param restored the durable state, or {@link Durable#EMPTY} at the first start. The state machine must have
+     *     executed the slots up to its {@code executed}
      */
     public Replica(int self, Configuration founders, Parameters parameters, Durable restored) {
         this(self, 0, founders, parameters, restored);
     }
 
     /**
-     * Starts a replica from its disk.
-     *
-     * @param self this node
-     * @param storage its storage; 0 if nobody asks for it
-     * @param founders who decides until the log says otherwise
-     * @param parameters the numbers to run with
-     * @param restored what the disk says; {@link Durable#EMPTY} the first time. The state machine has done its {@code executed}
+     * Creates a replica from its durable state.
+     * @param self this node's id
+     * @param storage this node's storage id; 0 if storage ids are not used
+     * @param founders the configuration that applies until the log changes it
+     * @param parameters the protocol parameters
+     * @param restored the durable state, or {@link Durable#EMPTY} at the first start. The state machine must have
+     *     executed the slots up to its {@code executed}
      */
     public Replica(int self, long storage, Configuration founders, Parameters parameters, Durable restored) {
         this.self = self;
@@ -108,7 +108,7 @@ public final class Replica {
         election.see(restored.promised());
     }
 
-    /** A seat is given to another node, or to the same one with another storage. */
+    /** Resets a seat that is reassigned to another node, or to the same node with another storage. */
     private void forget(int seat) {
         proposer.forget(seat);
         election.forget(seat);
@@ -121,12 +121,11 @@ public final class Replica {
     }
 
     /**
-     * Puts a replica back to where {@link #state} was taken.
-     *
-     * @param self this node
-     * @param founders who decides until the log says otherwise
-     * @param parameters the numbers to run with
-     * @param state the state
+     * Recreates a replica from a result of {@link #state}.
+     * @param self this node's id
+     * @param founders the configuration that applies until the log changes it
+     * @param parameters the protocol parameters
+     * @param state the captured state
      * @return a replica in an equal state
      */
     public static Replica restore(int self, Configuration founders, Parameters parameters, ReplicaState state) {
@@ -134,13 +133,12 @@ public final class Replica {
     }
 
     /**
-     * Puts a replica back to where {@link #state} was taken.
-     *
-     * @param self this node
-     * @param storage its storage; 0 if nobody asks for it
-     * @param founders who decides until the log says otherwise
-     * @param parameters the numbers to run with
-     * @param state the state
+     * Recreates a replica from a result of {@link #state}.
+     * @param self this node's id
+     * @param storage this node's storage id; 0 if storage ids are not used
+     * @param founders the configuration that applies until the log changes it
+     * @param parameters the protocol parameters
+     * @param state the captured state
      * @return a replica in an equal state
      */
     public static Replica restore(
@@ -170,7 +168,7 @@ public final class Replica {
         return replica;
     }
 
-    /** {@return everything, as a value; only between steps} */
+    /** {@return the complete state, as a value} Call it only between steps. */
     public ReplicaState state() {
         SlotRanges chosen = SlotRanges.EMPTY;
         for (long slot = log.base() + 1; slot <= log.top(); slot++) {
@@ -204,10 +202,9 @@ public final class Replica {
     }
 
     /**
-     * Takes one input, and says all that follows.
-     *
-     * @param input what happened
-     * @param effects what to do about it
+     * Handles one input and ends the turn.
+     * @param input the input
+     * @param effects receives the resulting effects
      */
     public void step(Input input, Effects effects) {
         handle(input, effects);
@@ -215,12 +212,11 @@ public final class Replica {
     }
 
     /**
-     * Takes one input of several that are there at once. {@link #endTurn} must follow the last of them.
-     *
-     * @param input what happened
-     * @param effects what to do about it
-     * @throws IllegalStateException if it is a {@link Input.Propose} and {@link #openSlots} is 0
-     * @throws InvariantViolation if it shows that something is wrong that must never be
+     * Handles one of the inputs of a turn. Call {@link #endTurn} after the last one.
+     * @param input the input
+     * @param effects receives the resulting effects
+     * @throws IllegalStateException if the input is a {@link Input.Propose} and {@link #openSlots} is 0
+     * @throws InvariantViolation if the input reveals a violated invariant
      */
     public void handle(Input input, Effects effects) {
         if (input instanceof Input.Received received) {
@@ -274,9 +270,9 @@ public final class Replica {
     }
 
     /**
-     * Says, once for all inputs of a turn, what was gathered: votes, the watermark, a round for the reads that wait.
-     *
-     * @param effects what to do
+     * Emits the effects that are batched over all inputs of a turn: votes, the watermark, and a round for the waiting
+     * reads.
+     * @param effects receives the effects
      */
     public void endTurn(Effects effects) {
         proposer.proposeRecovered(effects);
@@ -299,7 +295,7 @@ public final class Replica {
         }
     }
 
-    /** Asked of a node that does not lead it is forgotten: who asks hears who does. */
+    /** A node that is not the leader drops the request. The requester learns of the leader separately. */
     private void onChange(Input.Change change) {
         if (election.phase() == Election.Phase.LEADING) {
             reconfiguration.want(change.wanted(), change.unable());
@@ -314,21 +310,21 @@ public final class Replica {
         }
     }
 
-    /** What a snapshot stands for is chosen and executed; promises and what was accepted above stay as they are. */
+    /** The slots that a snapshot covers are chosen and executed. Promises and votes in later slots are unaffected. */
     private void onInstalled(Input.Installed snapshot, Effects effects) {
         long upTo = snapshot.upTo();
         if (upTo < slotOut()) {
             return;
         }
         if (proposer.hasProposedUpTo(upTo)) {
-            campaign.stepDown(effects); // the snapshot hides whether what was chosen there is what was proposed
+            campaign.stepDown(effects); // the snapshot does not show whether this node's proposals were chosen
         }
         proposer.onLearned(upTo);
         log.dropUpTo(upTo);
         members.install(upTo, snapshot.register());
         learner.install(upTo, effects);
         compaction.install(upTo);
-        learner.advance(effects); // over what was chosen above it
+        learner.advance(effects); // later slots may already be chosen
         catchUp.onRoom(effects);
         proposer.recountBytesInFlight();
         campaign.prepareIfPreVoted(effects);
@@ -364,14 +360,14 @@ public final class Replica {
                 lease.release(message.releases());
                 election.seeWanted(message.ballot());
             }
-            boolean late = message.ballot().isBelow(acceptor.promised()); // and told so, whatever was granted
+            boolean late = message.ballot().isBelow(acceptor.promised()); // gets a rejection despite any lease
             if (message.ballot().node() != from || (lease.bars(from) && !late)) {
                 return;
             }
             campaign.stepDownBelow(message.ballot(), effects);
             boolean goesOn = message.isResumed() && message.ballot().equals(acceptor.promised()) && from != self;
             if (acceptor.promised().isBelow(message.ballot()) || goesOn) {
-                election.follow(); // leave the candidate its time
+                election.follow(); // give the candidate time to finish
             }
             acceptor.onPrepare(from, message, effects);
         }
@@ -430,8 +426,8 @@ public final class Replica {
                 effects.send(from, new Rejected(acceptor.promised()));
                 return;
             }
-            // whoever brings news of a choice has just heard a quorum vote for it, and needs no answer to know that it
-            // is followed
+            // A leader that reports a newly chosen slot has just heard from a quorum, so it needs no response to
+            // confirm its leadership.
             boolean news = message.chosenUpTo() > learner.chosenUpTo();
             onLeader(from, message.ballot(), message.chosenUpTo(), effects);
             onWatermark(message.ballot(), message.chosenUpTo());
@@ -518,7 +514,7 @@ public final class Replica {
         public void onTakeOver(int from, TakeOver message, Effects effects) {
             Ballot givenUp = message.ballot();
             if (givenUp.node() != from || givenUp.isBelow(acceptor.promised()) || election.hasSeenAfter(givenUp)) {
-                return; // another leads by now, or will
+                return; // another node leads already, or is about to
             }
             campaign.stepDownBelow(givenUp, effects);
             campaign.takeOver(givenUp, effects);
@@ -535,9 +531,9 @@ public final class Replica {
         }
     }
 
-    // ---- what others may look at ----
+    // ---- accessors ----
 
-    /** {@return this node} */
+    /** {@return this node's id} */
     public int self() {
         return self;
     }
@@ -547,37 +543,39 @@ public final class Replica {
         return election.phase() == Election.Phase.LEADING;
     }
 
-    /** {@return what the log says of the members, as far as this node has read it} */
+    /** {@return the membership state, as far as this node has read the log} */
     public Register register() {
         return members.register();
     }
 
     /**
-     * Tells which storage a node speaks with.
-     *
+     * Returns the storage id that this replica accepts in messages from a node.
      * @param node a node id
-     * @return the one whose word is taken here; 0 if nothing was heard of it in this life
+     * @return the storage id; 0 if the node has not been heard from since this replica started
      */
     public long storage(int node) {
         return members.storage(node);
     }
 
-    /** {@return whether the change that was asked for is in the log, or on its way there} */
+    /** {@return whether the requested membership change has been proposed} */
     public boolean hasProposedChange() {
         return reconfiguration.hasProposed();
     }
 
-    /** {@return whom the change waits for that was asked for; null if there is none, or if it is in the log, or waits for nobody} */
+    /**
+     * {@return the node that the requested membership change waits for} The result is null if there is no request, or
+     * if the change was proposed or is ready.
+     */
     public @Nullable Awaited awaited() {
         return reconfiguration.awaited();
     }
 
-    /** {@return who leads as far as this node knows, or 0} */
+    /** {@return the id of the leader as far as this node knows, or 0} */
     public int leader() {
         return election.leader();
     }
 
-    /** {@return what this node is at the moment} */
+    /** {@return this node's current role} */
     public Role role() {
         return switch (election.phase()) {
             case FOLLOWING -> Role.FOLLOWER;
@@ -586,12 +584,12 @@ public final class Replica {
         };
     }
 
-    /** {@return whether this node leads, and takes no new values, since another one is to lead} */
+    /** {@return whether this node is transferring its leadership, and therefore accepts no new values} */
     public boolean isHandingOver() {
         return isLeader() && handingOver.isUnderWay();
     }
 
-    /** {@return how many {@link Input.Propose} are taken now, if nothing happens in between; 0 unless this node leads} */
+    /** {@return how many {@link Input.Propose} inputs this node accepts now; 0 unless it is the leader} */
     public int openSlots() {
         return isLeader() ? proposer.openSlots() : 0;
     }
@@ -602,16 +600,18 @@ public final class Replica {
     }
 
     /**
-     * Says whether the disk would have to keep a value if this arrived now; an answer that repeats an earlier one costs nothing.
-     *
-     * @param accept what may arrive
-     * @return whether a vote for it would be a new one
+     * Checks whether a message would write a new value to the disk. A repeated vote writes nothing.
+     * @param accept the incoming message
+     * @return whether a vote for it would be new
      */
     public boolean wouldStore(Message.Accept accept) {
         return acceptor.wouldStore(accept);
     }
 
-    /** {@return whether ticks would only tell that the leader lives: nothing is open, missing or under way} */
+    /**
+     * {@return whether the replica is quiescent} No slot is open or missing and no operation is in progress, so ticks
+     * would serve only to show that the leader is alive.
+     */
     public boolean isAtRest() {
         boolean isDone = isLeader()
                 ? proposer.isRecovered() && slotsInFlight() == 0 && !handingOver.isUnderWay()
@@ -637,7 +637,7 @@ public final class Replica {
         return learner.chosenUpTo();
     }
 
-    /** {@return the longest chosen prefix that any node has spoken of, this one included} */
+    /** {@return the end of the longest chosen prefix that any node has reported, including this one} */
     public long knownUpTo() {
         return Math.max(catchUp.known(), learner.chosenUpTo());
     }
@@ -648,8 +648,8 @@ public final class Replica {
     }
 
     /**
-     * {@return until when this node, which leads, may answer a read behind its chosen prefix without asking anybody, on the clock of
-     * {@link Input.Now}; {@link Long#MIN_VALUE} if not at all}
+     * {@return when this leader's lease expires, on the clock of {@link Input.Now}; {@link Long#MIN_VALUE} if it holds
+     * none} Until then it may serve reads after its chosen prefix without contacting other members.
      */
     public long leaseUntil() {
         return isLeader() && proposer.isRecovered() && !isHandingOver() ? lease.heldUntil() : Long.MIN_VALUE;
@@ -666,18 +666,17 @@ public final class Replica {
     }
 
     /**
-     * {@return whether the state machine has to do once more what is chosen and lost on this node's disk; it votes meanwhile, and
-     * does not lead}
+     * {@return whether the state machine must execute chosen slots again that were lost from this node's disk}
+     * Meanwhile the node votes but does not lead.
      */
     public boolean isRebuilding() {
         return learner.isRebuilding();
     }
 
     /**
-     * Tells whether the disk has lost what it held in a slot: this node may have voted there.
-     *
+     * Checks whether the disk has lost the records of a slot, in which this node may have voted.
      * @param slot the slot
-     * @return whether it is unknown
+     * @return whether the slot's content is unknown
      */
     public boolean isUnknown(long slot) {
         return log.unknown().upTo(slot) != null;
@@ -688,32 +687,33 @@ public final class Replica {
         return log.bytes();
     }
 
-    /** {@return whether a slot in memory is executed: such a one may leave as soon as it is durable, whoever lacks it} */
+    /**
+     * {@return whether an executed slot is still in memory} Such a slot can be evicted once it is durable, even if
+     * other members lack it.
+     */
     public boolean isExecutedInMemory() {
         return learner.executed() > log.base();
     }
 
     /**
-     * Says whether the slots in memory hold so much that what a message brings has to wait. Choices that this node
-     * lacks never wait: what follows them can only leave memory behind them.
-     *
-     * @param message what may arrive
-     * @return whether it should be dropped, and sent again later
+     * Checks whether the in-memory log is too full to store the value in a message. Chosen values that this node lacks
+     * are never refused, because later slots can leave memory only after them.
+     * @param message the incoming message
+     * @return whether to drop the message, which the sender retransmits later
      */
     public boolean isTooFullFor(Message message) {
         return message instanceof Accept accept && wouldStore(accept) && compaction.isTooFullFor(accept);
     }
 
-    /** {@return the highest slot about which this node holds anything} */
+    /** {@return the highest slot for which this node holds anything} */
     public long top() {
         return log.top();
     }
 
     /**
-     * Looks at a slot.
-     *
+     * Returns the state of a slot.
      * @param slot the slot
-     * @return what is known of it
+     * @return its state on this replica
      */
     public SlotState slotState(long slot) {
         if (slot <= compaction.clearedUpTo()) {
@@ -726,18 +726,16 @@ public final class Replica {
     }
 
     /**
-     * Looks at the value in a slot.
-     *
+     * Returns the value in a slot.
      * @param slot the slot
-     * @return what is accepted or chosen there, or null if it is empty or not in memory
+     * @return the accepted or chosen value, or null if the slot is empty or not in memory
      */
     public @Nullable Value value(long slot) {
         return log.inMemory(slot) && !log.isEmpty(slot) ? log.value(slot) : null;
     }
 
     /**
-     * Looks at the vote in a slot.
-     *
+     * Returns the ballot of this node's vote in a slot.
      * @param slot the slot
      * @return the ballot at which this node accepted the value, or {@link Ballot#ZERO}
      */
@@ -746,21 +744,19 @@ public final class Replica {
     }
 
     /**
-     * Looks at the votes that a leader has counted.
-     *
+     * Returns the votes that this leader has counted in a slot.
      * @param slot the slot
-     * @return a bit for each node that voted: for the founders in ascending order of ids, then for others as they came; 0 once it is
-     *     chosen
+     * @return one bit per node that voted, with the initial members in ascending id order followed by other nodes in
+     *     order of appearance; 0 once the slot is chosen
      */
     public long votes(long slot) {
         return log.isChosen(slot) ? 0 : proposer.counted(slot);
     }
 
     /**
-     * Looks at who voted for what this node has proposed, as long as the slot is in memory.
-     *
+     * Returns the nodes that voted for this node's proposal, as long as the slot is in memory.
      * @param slot the slot
-     * @return the ids of those whose votes were counted, ascending: no more were, once the value was chosen
+     * @return the ids of the nodes whose votes were counted, ascending; counting stops when the value is chosen
      */
     public List<Integer> voters(long slot) {
         long counted = proposer.counted(slot);

@@ -3,32 +3,30 @@ package dev.multipaxos.core;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Everything that a {@link Replica} is, as a value: compared by content, restored by {@link Replica#restore}. Taken between
- * steps. A crash keeps {@link #durable} and nothing else; where a disk is slow, {@code durable} is what was appended, and what
- * of it has reached the disk is for the environment to know.
- *
- * @param durable the disk
- * @param memory the rest
+ * The complete state of a {@link Replica}, captured between steps. It is compared by content and restored by {@link
+ * Replica#restore}. Only {@link #durable} survives a crash. That part reflects all appended records; with a slow disk,
+ * the caller must track which of them have been synced.
+ * @param durable the state on disk
+ * @param memory the remaining state
  */
 public record ReplicaState(Durable durable, Volatile memory) {
 
     /**
-     * What a crash takes away.
-     *
-     * @param chosen slots in memory that are known to be chosen
-     * @param chosenUpTo the chosen prefix
-     * @param handedOut what was given to the state machine
-     * @param executed what the state machine has done
-     * @param election when to campaign, when to stop
-     * @param proposer the ballot of this node and what was answered to it
-     * @param reads reads that wait for a confirmation
-     * @param catchUp what is missing, and who may have it
-     * @param compaction who holds what
-     * @param lease what was granted
-     * @param members who decides, as far as the log was read; null: as it was founded
-     * @param reconfiguration a change of the members that is under way; null if there is none
-     * @param handingOver to whom leadership goes; null if it goes nowhere
-     * @param quorumReads reads that wait for the members, and not for a leader; null if there is none
+     * The state that is lost in a crash.
+     * @param chosen the slots in memory that are known to be chosen
+     * @param chosenUpTo the end of the chosen prefix
+     * @param handedOut the last slot passed to the state machine
+     * @param executed the last slot that the state machine has executed
+     * @param election the election state and timers
+     * @param proposer this node's ballot and the responses to it
+     * @param reads the reads that await confirmation of leadership
+     * @param catchUp the missing slots, and the nodes that may have them
+     * @param compaction the prefix that each member holds
+     * @param lease the granted leases
+     * @param members the membership, as far as the log was read; null for the initial membership
+     * @param reconfiguration the membership change in progress, or null
+     * @param handingOver the leadership transfer in progress, or null
+     * @param quorumReads the pending quorum reads, or null
      */
     public record Volatile(
             SlotRanges chosen,
@@ -47,21 +45,20 @@ public record ReplicaState(Durable durable, Volatile memory) {
             @Nullable Part quorumReads) {
 
         /**
-         * As it is while nobody reads without the leader.
-         *
-         * @param chosen as above
-         * @param chosenUpTo as above
-         * @param handedOut as above
-         * @param executed as above
-         * @param election as above
-         * @param proposer as above
-         * @param reads as above
-         * @param catchUp as above
-         * @param compaction as above
-         * @param lease as above
-         * @param members as above
-         * @param reconfiguration as above
-         * @param handingOver as above
+         * Creates a state without pending quorum reads.
+         * @param chosen the slots in memory that are known to be chosen
+         * @param chosenUpTo the end of the chosen prefix
+         * @param handedOut the last slot passed to the state machine
+         * @param executed the last slot that the state machine has executed
+         * @param election the election state and timers
+         * @param proposer this node's ballot and the responses to it
+         * @param reads the reads that await confirmation of leadership
+         * @param catchUp the missing slots, and the nodes that may have them
+         * @param compaction the prefix that each member holds
+         * @param lease the granted leases
+         * @param members the membership, as far as the log was read; null for the initial membership
+         * @param reconfiguration the membership change in progress, or null
+         * @param handingOver the leadership transfer in progress, or null
          */
         public Volatile(
                 SlotRanges chosen,
@@ -95,18 +92,17 @@ public record ReplicaState(Durable durable, Volatile memory) {
         }
 
         /**
-         * As it is before anything is known of changes.
-         *
-         * @param chosen as above
-         * @param chosenUpTo as above
-         * @param handedOut as above
-         * @param executed as above
-         * @param election as above
-         * @param proposer as above
-         * @param reads as above
-         * @param catchUp as above
-         * @param compaction as above
-         * @param lease as above
+         * Creates a state with the initial membership, and no membership change, leadership transfer or quorum read.
+         * @param chosen the slots in memory that are known to be chosen
+         * @param chosenUpTo the end of the chosen prefix
+         * @param handedOut the last slot passed to the state machine
+         * @param executed the last slot that the state machine has executed
+         * @param election the election state and timers
+         * @param proposer this node's ballot and the responses to it
+         * @param reads the reads that await confirmation of leadership
+         * @param catchUp the missing slots, and the nodes that may have them
+         * @param compaction the prefix that each member holds
+         * @param lease the granted leases
          */
         public Volatile(
                 SlotRanges chosen,
@@ -136,7 +132,7 @@ public record ReplicaState(Durable durable, Volatile memory) {
         }
     }
 
-    /** What one role remembers; compared by content, and shown by {@code toString}. */
+    /** The state of one role. It is compared by content and printed by {@code toString}. */
     public sealed interface Part
             permits Election.State,
                     Proposer.State,

@@ -6,26 +6,27 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The slots that are in memory: a ring from {@code base + 1} to {@code base + capacity}. Slots up to {@code base} are chosen
- * and not here: executed and durable, mostly, and read from the journal; where a disk was damaged, fetched once more.
+ * The in-memory part of the log: a ring buffer of the slots from {@code base + 1} to {@code base + capacity}. Slots up
+ * to {@code base} are chosen and no longer in memory. Normally they are executed and durable, and are read from the
+ * journal; after disk corruption they are fetched again.
  */
 final class ReplicatedLog {
 
     private static final byte EMPTY = 0;
     private static final byte ACCEPTED = 1;
     private static final byte CHOSEN = 2;
-    /** Chosen, and a {@link Record.Chosen} says so on the disk. */
+    /** The slot is chosen, and a {@link Record.Chosen} was written for it. */
     private static final byte CHOSEN_RECORDED = 3;
 
     private final int capacity;
     private final @Nullable Value[] values;
-    private final Ballot[] ballots; // ZERO: never voted for, or only for another value than the chosen one
+    private final Ballot[] ballots; // ZERO if this node did not vote, or voted only for a value that was not chosen
     private final byte[] states;
 
     private long base;
     private long top; // the highest slot that is not empty, or base
     private long bytes; // payload in the ring
-    private UnknownSlots unknown = UnknownSlots.NONE; // above base, and empty
+    private UnknownSlots unknown = UnknownSlots.NONE; // empty slots above base
 
     ReplicatedLog(int capacity, long base) {
         this.capacity = capacity;
@@ -40,7 +41,6 @@ final class ReplicatedLog {
         return (int) (slot % capacity);
     }
 
-    /** How many slots have a place. */
     int capacity() {
         return capacity;
     }
@@ -53,7 +53,7 @@ final class ReplicatedLog {
         return top;
     }
 
-    /** The highest slot that the ring has a place for. */
+    /** Returns the highest slot that fits into the ring. */
     long end() {
         return base + capacity;
     }
@@ -62,12 +62,12 @@ final class ReplicatedLog {
         return bytes;
     }
 
-    /** The slots of which the disk has lost what it held; until they are voted for again, or learned. */
+    /** Returns the slots whose records the disk has lost. A slot leaves the set when it is accepted or learned. */
     UnknownSlots unknown() {
         return unknown;
     }
 
-    /** What was lost is lost above the base only: what is chosen and executed is missed by nobody. */
+    /** Only lost slots above the base matter, because the others are chosen and executed. */
     void restoreUnknown(UnknownSlots lost) {
         unknown = lost.within(base + 1, Long.MAX_VALUE);
     }
@@ -102,19 +102,19 @@ final class ReplicatedLog {
         return isEmpty(slot) ? Ballot.ZERO : ballots[at(slot)];
     }
 
-    /** Notes a vote. A chosen slot stays chosen: the value is the same. */
+    /** Records a vote. A chosen slot stays chosen, because the value is the same. */
     void accept(long slot, Ballot ballot, Value value) {
         put(slot, ballot, value, isChosen(slot) ? states[at(slot)] : ACCEPTED);
     }
 
-    /** The value held is the chosen one. */
+    /** Marks the accepted value as chosen. */
     void choose(long slot) {
         if (states[at(slot)] == ACCEPTED) {
             states[at(slot)] = CHOSEN;
         }
     }
 
-    /** The chosen value came from others and is on the disk as such. */
+    /** Stores a chosen value that was learned from other nodes and written to the journal as chosen. */
     void learn(long slot, Value value) {
         put(slot, Ballot.ZERO, value, CHOSEN_RECORDED);
     }
@@ -140,7 +140,7 @@ final class ReplicatedLog {
         states[at] = EMPTY;
     }
 
-    /** Forgets the slots up to this one: they are chosen, executed and durable, or a snapshot stands for them. */
+    /** Evicts the slots up to this one. They are chosen, executed and durable, or covered by a snapshot. */
     void dropUpTo(long slot) {
         if (slot <= base) {
             return;
@@ -155,7 +155,7 @@ final class ReplicatedLog {
         unknown = unknown.isEmpty() ? unknown : unknown.within(base + 1, Long.MAX_VALUE);
     }
 
-    /** What a promise says of the slots {@code from} to {@code to}. */
+    /** Returns the entries that a promise reports for the slots {@code from} to {@code to}. */
     List<Entry> entries(long from, long to) {
         List<Entry> entries = new ArrayList<>();
         for (long slot = from; slot <= Math.min(to, top); slot++) {
@@ -166,7 +166,7 @@ final class ReplicatedLog {
         return entries;
     }
 
-    /** What the disk says of the slots in memory: a choice counts only if it was recorded. */
+    /** Returns the slots in memory as the journal has them: an entry is chosen only if that was recorded. */
     List<Entry> durableEntries() {
         List<Entry> entries = new ArrayList<>();
         for (Entry entry : entries(base + 1, top)) {
@@ -176,7 +176,7 @@ final class ReplicatedLog {
         return entries;
     }
 
-    /** Puts back what {@link #durableEntries} or {@link Replay} gave. */
+    /** Restores an entry from {@link #durableEntries} or {@link Replay}. */
     void restore(Entry entry, boolean chosen) {
         byte state = entry.chosen() ? CHOSEN_RECORDED : chosen ? CHOSEN : ACCEPTED;
         put(entry.slot(), entry.ballot(), entry.value(), state);

@@ -1,10 +1,10 @@
 package dev.multipaxos.core;
 
-/** What a replica is at the moment, besides an acceptor and a learner, which it always is. */
+/** The current role of a replica. In every role it is also an acceptor and a learner. */
 public enum Role {
     /** Follows a leader, or waits for one. */
     FOLLOWER,
-    /** Asks whether it may lead: pre-vote, then phase 1. */
+    /** Campaigns for leadership: first the pre-vote, then phase 1. */
     CANDIDATE,
     /** Holds the promises of a phase-1 quorum for its ballot. */
     LEADER

@@ -6,7 +6,7 @@ import java.util.function.LongConsumer;
 /** An immutable set of slots, kept as disjoint ranges in ascending order; equal by content. */
 public final class SlotRanges {
 
-    /** No slot. */
+    /** The empty set. */
     public static final SlotRanges EMPTY = new SlotRanges(new long[0]);
 
     private final long[] bounds; // first, last, first, last, …; ascending, no two ranges touch
@@ -16,11 +16,10 @@ public final class SlotRanges {
     }
 
     /**
-     * Makes one range.
-     *
-     * @param first its first slot
-     * @param last its last slot, not below the first
-     * @return the range
+     * Creates a set of one range.
+     * @param first the first slot
+     * @param last the last slot, not below the first
+     * @return the set
      */
     public static SlotRanges of(long first, long last) {
         if (last < first) {
@@ -30,10 +29,10 @@ public final class SlotRanges {
     }
 
     /**
-     * Makes many ranges at once; to add them one by one takes the square of their number.
-     *
-     * @param bounds first, last, first, last, …; ascending, with a gap between two ranges. Belongs to the set from now on
-     * @return the ranges
+     * Creates a set of many ranges. Adding them one at a time would take quadratic time.
+     * @param bounds first, last, first, last, …; ascending, with gaps between ranges. The set takes ownership of the
+     *     array
+     * @return the set
      */
     public static SlotRanges ofBounds(long... bounds) {
         if (bounds.length % 2 != 0) {
@@ -84,21 +83,19 @@ public final class SlotRanges {
     }
 
     /**
-     * Tells whether every slot of a range is in the set.
-     *
+     * Checks whether the set contains every slot of a range.
      * @param first the first slot
-     * @param last the last slot; true if it is below the first
-     * @return whether all are in
+     * @param last the last slot; if it is below the first, the result is true
+     * @return whether all slots of the range are in the set
      */
     public boolean containsAll(long first, long last) {
         return last < first || last <= lastFrom(first);
     }
 
     /**
-     * Finds how far the set goes on from a slot without a gap.
-     *
+     * Finds the end of the contiguous range that contains a slot.
      * @param first the slot
-     * @return the last slot of its range; the one before it if it is not in the set
+     * @return the last slot of that range, or {@code first - 1} if the slot is not in the set
      */
     public long lastFrom(long first) {
         for (int i = 0; i < bounds.length; i += 2) {
@@ -120,9 +117,8 @@ public final class SlotRanges {
     }
 
     /**
-     * Reads a range.
-     *
-     * @param range its index, from 0
+     * Returns the start of a range.
+     * @param range the index of the range, from 0
      * @return its first slot
      */
     public long first(int range) {
@@ -130,9 +126,8 @@ public final class SlotRanges {
     }
 
     /**
-     * Reads a range.
-     *
-     * @param range its index, from 0
+     * Returns the end of a range.
+     * @param range the index of the range, from 0
      * @return its last slot
      */
     public long last(int range) {
@@ -140,11 +135,10 @@ public final class SlotRanges {
     }
 
     /**
-     * Visits the slots of the set that lie in a range, ascending.
-     *
-     * @param from the first slot that matters
-     * @param to the last slot that matters
-     * @param visitor called once a slot
+     * Visits the slots of the set that lie in a range, in ascending order.
+     * @param from the first slot of the range
+     * @param to the last slot of the range
+     * @param visitor called once per slot
      */
     public void forEachWithin(long from, long to, LongConsumer visitor) {
         for (int i = 0; i < bounds.length; i += 2) {

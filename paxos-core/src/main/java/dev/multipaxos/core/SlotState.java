@@ -1,13 +1,13 @@
 package dev.multipaxos.core;
 
-/** What a replica knows of a slot. */
+/** The state of a slot on one replica. */
 public enum SlotState {
-    /** Nothing. */
+    /** The replica holds no value. */
     EMPTY,
-    /** It voted for a value. */
+    /** The replica has voted for a value. */
     ACCEPTED,
-    /** It knows the chosen value. */
+    /** The replica knows the chosen value. */
     CHOSEN,
-    /** Chosen, executed and held by every member; gone from memory. */
+    /** The slot is chosen, executed and held by every member, and has been evicted from memory. */
     CLEARED
 }

@@ -7,9 +7,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An immutable set of slots of which an acceptor has lost what it held, each with the ballot up to which it may have voted there
- * ({@code docs/internals/protocol.md} §12). Kept as disjoint ranges in ascending order, so that a wide extent of damage costs no more than
- * a narrow one; equal by content.
+ * An immutable set of slots whose records an acceptor has lost, each with the highest ballot at which it may have voted
+ * there ({@code docs/internals/protocol.md} §12). The slots are kept as disjoint ascending ranges, so the cost does not
+ * depend on the extent of the corruption. Compared by content.
  */
 record UnknownSlots(List<Unknown> ranges) {
 
@@ -31,7 +31,7 @@ record UnknownSlots(List<Unknown> ranges) {
         return ranges.isEmpty();
     }
 
-    /** The ballot up to which there may have been a vote for a slot that is lost; null if nothing of it is lost. */
+    /** Returns the highest ballot that a lost vote in the slot may have had; null if the slot is not in the set. */
     @Nullable
     Ballot upTo(long slot) {
         for (Unknown range : ranges) {
@@ -45,7 +45,7 @@ record UnknownSlots(List<Unknown> ranges) {
     /** Adds a range; where slots are in the set already, the higher ballot stays. */
     UnknownSlots with(Unknown more) {
         List<Unknown> pieces = new ArrayList<>();
-        long from = more.first(); // what is not covered by an older range begins here
+        long from = more.first(); // the start of the part that no existing range covers
         for (Unknown old : ranges) {
             long first = Math.max(old.first(), more.first());
             long last = Math.min(old.last(), more.last());
@@ -63,7 +63,7 @@ record UnknownSlots(List<Unknown> ranges) {
         return joined(pieces);
     }
 
-    /** Takes one slot out. */
+    /** Removes one slot. */
     UnknownSlots without(long slot) {
         if (upTo(slot) == null) {
             return this;

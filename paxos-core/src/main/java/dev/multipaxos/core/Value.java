@@ -2,16 +2,16 @@ package dev.multipaxos.core;
 
 import dev.multipaxos.bytes.Bytes;
 
-/** What a slot holds. Equal by content: two nodes that hold the same value hold equal values. */
+/** The content of a slot. Values are compared by content, so the same value is equal on all nodes. */
 public sealed interface Value {
 
-    /** Fills a slot about which nobody proposed anything that may have been chosen. */
+    /** Fills a slot in which no proposal can have been chosen. */
     NoOp NO_OP = new NoOp();
 
     /** {@return the number of payload bytes, for budgets} */
     int bytes();
 
-    /** Nothing is executed. */
+    /** A value that executes nothing. */
     record NoOp() implements Value {
         @Override
         public int bytes() {
@@ -34,11 +34,11 @@ public sealed interface Value {
     }
 
     /**
-     * Other members decide, from the slot on that lies α behind this one, unless {@link Register} finds that it must have no effect.
-     *
-     * @param change the id of the change, by which it is known again if it is asked for twice
-     * @param base the version of the members that it was made from
-     * @param members who decides then
+     * A membership change. The new configuration votes from α slots after this one, unless {@link Register} rejects the
+     * change.
+     * @param change the id of the change, which identifies repeated requests
+     * @param base the membership version that the change is based on
+     * @param members the new configuration
      */
     record Reconfigure(long change, long base, Configuration members) implements Value {
         @Override
@@ -48,8 +48,8 @@ public sealed interface Value {
     }
 
     /**
-     * The members of a version hold all that was chosen before they decided: who was removed is not needed any more.
-     *
+     * Completes a membership change. The new members hold every value that was chosen before they began to vote, so the
+     * removed members are no longer needed.
      * @param version the slot of the {@link Reconfigure} that made them members
      */
     record Settled(long version) implements Value {

@@ -1,20 +1,18 @@
 package dev.multipaxos.core;
 
 /**
- * A member whose vote counts. Node and storage belong together for ever: a node that comes with another storage has forgotten what it
- * promised, and is another one.
- *
- * @param node its id, positive
- * @param storage its storage; 0 for a founder of whom the log does not say it yet
- * @param zone what it fails together with; empty if members are counted one by one
+ * A voting member. A node is permanently bound to its storage: with another storage it has lost its promises, and
+ * counts as a different node.
+ * @param node the node id, positive
+ * @param storage the storage id; 0 for an initial member whose storage is not yet in the log
+ * @param zone the failure domain; empty if members are counted individually
  */
 public record Voter(int node, long storage, String zone) {
 
     /**
-     * Names a member that is in no zone.
-     *
-     * @param node its id, positive
-     * @param storage its storage; 0 for a founder of whom the log does not say it yet
+     * Creates a member without a zone.
+     * @param node the node id, positive
+     * @param storage the storage id; 0 for an initial member whose storage is not yet in the log
      */
     public Voter(int node, long storage) {
         this(node, storage, "");

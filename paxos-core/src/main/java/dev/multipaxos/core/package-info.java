@@ -1,4 +1,4 @@
-/** The protocol as a pure state machine: values in, calls out; no threads, clocks, randomness, input or output. */
+/** The protocol as a pure state machine that turns inputs into effects, without threads, clocks, randomness or I/O. */
 @NullMarked
 package dev.multipaxos.core;
 

@@ -16,18 +16,19 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The sessions that a past leaves open. They cannot be left out of it, since the commands of a session that is not
- * there are void; so the log ends them where the past ends, which the state machine is told, too.
+ * Tracks the sessions that are still open at the end of a restored history. They cannot be omitted from the history,
+ * because commands of an unknown session are void. The restored log therefore closes them at its end, which also
+ * notifies the state machine.
  */
 final class OpenSessions implements Past.Visitor {
-    /** So many are ended in a slot. */
+    /** The maximum number of sessions that one slot closes. */
     private static final int ENDED_PER_SLOT = 1_000;
 
-    /** Without the bounds for all sessions together: to end one that has gone does nothing. */
+    /** The limits on all sessions together are disabled, since closing an evicted session has no effect. */
     private final Sessions sessions = new Sessions(new SessionRules(
             SessionRules.STANDARD.timeoutMillis(), SessionRules.STANDARD.window(), Integer.MAX_VALUE, Long.MAX_VALUE));
 
-    /** Begins with a snapshot, from its begin. */
+    /** Loads the sessions from a snapshot stream that is positioned at its start. */
     void begin(InputStream snapshot) throws IOException {
         SnapshotPart.Header header = SnapshotCodec.readHeader(snapshot);
         for (int i = 0; i < header.configurations(); i++) {
@@ -60,7 +61,7 @@ final class OpenSessions implements Past.Visitor {
         return true;
     }
 
-    /** {@return what ends them, a value for each slot} */
+    /** {@return the values that close the open sessions, one per slot} */
     List<Value> ends() {
         List<Long> ids = sessions.ids();
         List<Value> slots = new ArrayList<>();

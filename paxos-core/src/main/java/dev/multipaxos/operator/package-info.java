@@ -1,4 +1,4 @@
-/** What looks after a cluster from outside: its members' status, backups, and what is made of these. */
+/** Administration of a cluster from outside: member status, backups and restores. */
 @NullMarked
 package dev.multipaxos.operator;
 

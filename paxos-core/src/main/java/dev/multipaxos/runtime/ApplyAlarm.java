@@ -5,13 +5,13 @@ import dev.multipaxos.runtime.loop.NodeSettings;
 import dev.multipaxos.wire.FoundingRecord;
 
 /**
- * Decides whether the state machine's thread wakes the event loop when it has executed something. That costs about as
- * much as a small slot does, so it is done only while the loop may be waiting for it. Otherwise the loop finds out in
- * its next turn, at the next tick at the latest. Owned by the event loop.
+ * Decides whether the apply thread wakes the event loop after executing a slot. A wakeup costs about as much as a small
+ * slot, so it is enabled only while the loop may be waiting for progress. Otherwise the loop sees the progress in its
+ * next turn, at the latest on the next tick. Owned by the event loop.
  */
 final class ApplyAlarm {
 
-    /** The protocol may be left to think that so many slots wait, if its ring has room for many more. */
+    /** The number of executed slots that the protocol may be unaware of, if its ring is much larger. */
     private static final int FEW_SLOTS = 8;
 
     private final LoopParts parts;
@@ -31,19 +31,18 @@ final class ApplyAlarm {
     }
 
     /**
-     * Sets the alarm, or switches it off. At the end of a turn.
-     *
-     * @param told the last slot of which the loop knows that it is executed
+     * Enables or disables the wakeup. Called at the end of a turn.
+     * @param told the last slot that the loop knows to be executed
      */
     void set(long told) {
         boolean isWanted = mayWaitForRoom() || mayWaitForState();
         parts.apply().wakeLoop(isWanted);
         if (isWanted && parts.apply().executedUpTo() != told) {
-            parts.mailbox().poke(); // the thread may have finished before it knew that it is to say so
+            parts.mailbox().poke(); // the thread may have finished before the wakeup was enabled
         }
     }
 
-    /** Executed slots make room: in the session's window, in the ring, and in memory. */
+    /** Executing slots frees capacity in the session's window, in the ring and in memory. */
     private boolean mayWaitForRoom() {
         return parts.proposals().hasUnsent()
                 || !parts.batcher().isEmpty()
@@ -53,8 +52,8 @@ final class ApplyAlarm {
     }
 
     /**
-     * A host acts on what its catalog has executed; a command may set a timer that is due at once; and a change of
-     * members or leaders goes on step by step.
+     * A host acts on the executed state of its catalog, a command may set a timer that is due immediately, and
+     * membership changes and leadership transfers advance step by step.
      */
     private boolean mayWaitForState() {
         return isCatalog || parts.apply().usesEvents() || !replica.register().isSettled() || replica.isHandingOver();

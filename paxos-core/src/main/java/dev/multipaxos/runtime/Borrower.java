@@ -4,7 +4,8 @@ import dev.multipaxos.wire.Edge;
 import dev.multipaxos.wire.Levels;
 
 /**
- * Asks the leader for a snapshot when a witness needs one: it takes none itself, and lets go of no log without. Owned by the event loop.
+ * Requests a snapshot from the leader when a witness needs one. A witness creates no snapshots, and cannot truncate its
+ * log without one. Owned by the event loop.
  */
 final class Borrower {
 
@@ -17,10 +18,10 @@ final class Borrower {
     Borrower(LoopParts parts, Leadership leadership, long nowNanos) {
         this.parts = parts;
         this.leadership = leadership;
-        this.askedNanos = nowNanos - ASK_NANOS; // at once
+        this.askedNanos = nowNanos - ASK_NANOS; // the first request is due immediately
     }
 
-    /** Asks, if it is time. */
+    /** Sends a request if one is due. */
     void sweep(long nowNanos) {
         long fromSlot = parts.snapshots().missing();
         int leader = leadership.leader();

@@ -15,7 +15,7 @@ import java.util.Set;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
-/** What the comparison of copies has to do with the rest of the node. Owned by the event loop. */
+/** Connects divergence detection to the rest of the node. Owned by the event loop. */
 record CopiesHost(
         Replica replica,
         AddressBook addresses,
@@ -48,7 +48,7 @@ record CopiesHost(
 
     @Override
     public void stop(StorageRefused why) {
-        storage.refuse(why); // first the disk must know it
+        storage.refuse(why); // the refusal must be durable before the node stops
     }
 
     @Override

@@ -6,16 +6,16 @@ import java.util.List;
 import java.util.TreeMap;
 
 /**
- * Which nodes say that their disks take no values. No change of the members counts on them: a node could become a
- * member, and let a good one go, without ever having stored anything. Said again and again, as any message may be lost,
- * and forgotten when it is not. Owned by the event loop.
+ * Tracks the nodes that report a full disk. A membership change does not count on them, because otherwise a node that
+ * has stored nothing could replace a healthy member. Messages may be lost, so a report is repeated periodically and
+ * expires when the repetitions stop. Owned by the event loop.
  */
 final class FullDisks {
 
-    /** So often it is said before it is forgotten. */
+    /** The number of repeat intervals after which a report expires. */
     private static final int REPEATS = 4;
 
-    /** What a node has said. */
+    /** A node's latest report. */
     private record Said(String why, long atNanos) {}
 
     private final int self;
@@ -33,7 +33,7 @@ final class FullDisks {
         this.sayNanos = sayNanos;
     }
 
-    /** This node's disk means another thing now: all that are connected hear it. */
+    /** Notifies all connected peers if the status of this node's disk has changed. */
     void changed(String trouble) {
         if (!trouble.equals(own)) {
             own = trouble;
@@ -41,7 +41,7 @@ final class FullDisks {
         }
     }
 
-    /** Says it again, and forgets what others do not. Now and then. */
+    /** Repeats this node's report and expires those of other nodes. Called periodically. */
     void sweep() {
         if (!own.isEmpty() && clock.nowNanos() - saidNanos >= sayNanos) {
             tellAll();
@@ -53,11 +53,11 @@ final class FullDisks {
 
     private void tellAll() {
         saidNanos = clock.nowNanos();
-        onSaid(self, new Edge.DiskFull(own)); // a leader counts on itself no more than on others
+        onSaid(self, new Edge.DiskFull(own)); // a leader applies the same rule to itself
         parts.connected().get().forEach(this::tell);
     }
 
-    /** A node is connected. */
+    /** Sends this node's report, if any, to a peer that has just connected. */
     void connected(int node) {
         if (!own.isEmpty()) {
             tell(node);
@@ -78,12 +78,12 @@ final class FullDisks {
         }
     }
 
-    /** {@return who says so, ascending} */
+    /** {@return the nodes with a full disk, ascending} */
     List<Integer> nodes() {
         return List.copyOf(said.keySet());
     }
 
-    /** {@return what a node says of its disk, for people; empty if that takes values, as far as is known} */
+    /** {@return a node's human-readable report; empty if its disk is not known to be full} */
     String of(int node) {
         Said news = said.get(node);
         return news == null ? "" : news.why();

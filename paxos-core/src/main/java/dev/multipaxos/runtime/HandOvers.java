@@ -13,15 +13,15 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Has another member lead where somebody wants that: an application here, or one elsewhere whose node has asked this one because it leads.
- * Owned by the event loop.
+ * Handles leadership transfer requests from the local application and, on the leader, from other members. Owned by the
+ * event loop.
  */
 final class HandOvers {
 
-    /** A call of this node's application. */
+    /** A request from the local application. */
     private static final class Wish {
         private final HandOverCall call;
-        private int from; // who led when it was first looked at; 0: nobody yet
+        private int from; // the leader when the request was first examined; 0 until one is known
         private boolean asked;
 
         Wish(HandOverCall call) {
@@ -29,7 +29,7 @@ final class HandOvers {
         }
     }
 
-    /** Another member that has asked, and is told if nothing comes of it; else it hears another leader. */
+    /** A member that requested a transfer. It is notified only of failure; on success it sees the new leader. */
     private record Asker(int node, int to) {}
 
     private final int self;
@@ -50,7 +50,7 @@ final class HandOvers {
         wishes.add(new Wish(call));
     }
 
-    /** Another member asks. If this node does not lead, that one will hear who does. */
+    /** Handles another member's request. A non-leader ignores it, since the requester will learn of the leader. */
     void onHandOver(int from, Edge.HandOver wanted) {
         if (replica.isLeader()) {
             String problem = begin(wanted.to());
@@ -62,19 +62,19 @@ final class HandOvers {
         }
     }
 
-    /** This node is to lead rather than another, and can. {@return whether that one has been asked} */
+    /** Asks the leader to transfer leadership to this node, and returns whether the request was sent. */
     boolean askFor(int leader) {
         return canTakeOver(leader) && parts.outbox().send(leader, new Edge.HandOver(self));
     }
 
-    /** This node leads, and had better not: whoever is furthest shall, if anybody can. */
+    /** Transfers this node's leadership to the most up-to-date member that can take over, if any. */
     void leave(List<Integer> full) {
         List<Integer> cannot = new ArrayList<>(unable());
         cannot.addAll(full);
         parts.driver().handle(new Input.HandOver(0, cannot));
     }
 
-    /** The leader goes on. */
+    /** Handles the leader's refusal of a transfer. */
     void onRefused(int from, Edge.HandOverRefused refused) {
         for (Wish wish : wishes) {
             if (wish.asked && wish.from == from && wish.call.to() == refused.to()) {
@@ -83,7 +83,7 @@ final class HandOvers {
         }
     }
 
-    /** Looks what has become of them. Once a turn, before the lease is published. */
+    /** Checks the progress of all requests. Called once per turn, before the lease is published. */
     void notice() {
         if (!askers.isEmpty() && !replica.isHandingOver()) {
             for (Asker asker : askers) {
@@ -118,7 +118,7 @@ final class HandOvers {
         }
     }
 
-    /** {@return why nothing came of it; a member that has gone may have been taken for a reachable one at first} */
+    /** {@return why the transfer failed} The target may have seemed reachable when the transfer began. */
     private String gaveUp(int to) {
         List<Integer> unable = unable();
         return unable.contains(to)
@@ -139,7 +139,7 @@ final class HandOvers {
                 .toList();
     }
 
-    /** Has this node, which leads, hand over. {@return why it cannot; null if it does} */
+    /** Starts a transfer on this leader. Returns null on success, otherwise the reason why it cannot start. */
     private @Nullable String begin(int to) {
         if (to != 0 && !replica.register().members().contains(to)) {
             return "node " + to + " is no member";
@@ -156,7 +156,8 @@ final class HandOvers {
         if (!canTakeOver(leader)) {
             return "node " + leader + " leads, and cannot be reached, or runs an earlier version of the library";
         }
-        wish.asked = parts.outbox().send(leader, new Edge.HandOver(wish.call.to())); // else in the next turn
+        // retried in the next turn if not sent
+        wish.asked = parts.outbox().send(leader, new Edge.HandOver(wish.call.to()));
         return null;
     }
 

@@ -10,30 +10,27 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Takes the event loop's turns on a thread of the transport: what arrived there is not handed over, nor what leaves. The thread
- * whose job this is only waits for the end, and sees to what comes after it.
+ * Runs the event loop's turns on a transport thread, so that incoming and outgoing messages need no thread handoff. The
+ * thread that runs this job only waits for the loop to end, and then performs the shutdown.
  */
 final class HostedLoop implements Job {
 
-    /** So often it is looked at whether the transport is still there: the application may have closed it. */
+    /** The interval for checking whether the application has closed the transport. */
     private static final long LOOK_SECONDS = 1;
 
     private final EventLoop loop;
     private final Mailbox<?> mailbox;
     private final Transport.Host host;
     private final long tickNanos;
-    private final Runnable turns = this::turn; // one object, not one for each
-    private final AtomicBoolean due = new AtomicBoolean(); // a turn is on its way
+    private final Runnable turns = this::turn; // allocated once, not per turn
+    private final AtomicBoolean due = new AtomicBoolean(); // a turn is scheduled
     private final CountDownLatch over = new CountDownLatch(1);
     private @Nullable Throwable thrown; // set before the latch
 
     /**
-     * Begins with {@link #step}.
-     *
-     * @param loop whose turns
-     * @param mailbox the loop's
+     * Creates the job. Turns begin with {@link #step}.
      * @param host the transport's thread
-     * @param tickNanos at least so often there is a turn
+     * @param tickNanos the maximum interval between turns
      */
     HostedLoop(EventLoop loop, Mailbox<?> mailbox, Transport.Host host, long tickNanos) {
         this.loop = loop;
@@ -68,7 +65,7 @@ final class HostedLoop implements Job {
                     return;
                 }
             } catch (InterruptedException e) {
-                // nobody ends this thread that way
+                // Interrupts are not used to stop this thread.
             }
         }
     }
@@ -83,10 +80,10 @@ final class HostedLoop implements Job {
         if (over.getCount() == 0) {
             return;
         }
-        due.set(false); // before the mail is taken: who comes later rings again
+        due.set(false); // before draining the mailbox, so that a later event schedules another turn
         try {
             OutOfLine.run(loop::turn);
-        } catch (Throwable failure) { // told to the node by the thread that waits
+        } catch (Throwable failure) { // rethrown by the waiting thread
             thrown = failure;
         }
         if (thrown != null || loop.isStopping()) {

@@ -23,18 +23,15 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A node whose threads and ports are those of a host: its catalog, or one of its groups. What runs is what a single
- * node runs.
- *
- * <p>Owned by the host's loop, but for its jobs, of which each is worked on by one thread at a time, and for
- * {@link #calls}.
- *
- * @param <C> commands
- * @param <R> their answers
+ * A node that uses the threads, storage and transport of a host: either the host's catalog or one of its groups. It
+ * runs the same code as a standalone node.
+ * <p>Owned by the host's loop, except for {@link #calls} and the jobs. Each job runs on one thread at a time.
+ * @param <C> the command type
+ * @param <R> the result type
  */
 public final class HostedNode<C, R> {
 
-    /** The stack of a thread that does {@link #check}. */
+    /** The stack size of a thread that runs {@link #check}. */
     public static final int CHECK_STACK_BYTES = NodeAssembly.CHECK_STACK_BYTES;
 
     private static final int FEW_SLOTS = 8;
@@ -56,10 +53,9 @@ public final class HostedNode<C, R> {
     }
 
     /**
-     * Checks the libraries, and finds the cluster of a node that joins one.
-     *
-     * @return the settings with all that was missing; perhaps with a transport that runs already
-     * @throws IOException if that fails; everything was released
+     * Checks the required libraries and, for a joining node, discovers its cluster.
+     * @return the completed settings, whose transport may already be running
+     * @throws IOException if that fails; all resources were released
      */
     public static <C, R> NodeSettings<C, R> complete(NodeSettings<C, R> told) throws IOException {
         NodeStart.checkLibraries(told);
@@ -68,10 +64,9 @@ public final class HostedNode<C, R> {
     }
 
     /**
-     * Opens the storage and executes what it holds.
-     *
+     * Opens the storage and replays its contents.
      * @return the node, which does nothing until it is given turns
-     * @throws StorageException if the storage cannot be had or read
+     * @throws StorageException if the storage cannot be opened or read
      */
     public static <C, R> HostedNode<C, R> open(NodeSettings<C, R> settings, Wiring wiring) throws StorageException {
         HostedNode<C, R> node = new HostedNode<>(NodeStart.open(settings, wiring));
@@ -81,12 +76,12 @@ public final class HostedNode<C, R> {
         return node;
     }
 
-    /** Starts its transport, and dials the other members. */
+    /** Starts the transport and connects to the other members. */
     public void listen() throws IOException {
         NodeStart.listen(runtime);
     }
 
-    /** {@return what takes calls; any thread} */
+    /** {@return the entry point for calls, which any thread may use} */
     public NodeRuntime<C, R> calls() {
         return runtime;
     }
@@ -95,21 +90,20 @@ public final class HostedNode<C, R> {
         return assembly.identity();
     }
 
-    /** {@return the protocol, to look at} */
+    /** {@return the protocol state, for inspection only} */
     public Replica replica() {
         return replica;
     }
 
     // ---- turns
 
-    /** Says who is told, on any thread, that the node needs a turn. */
+    /** Sets the callback that is run, on any thread, when the node needs a turn. */
     public void wakeBy(Runnable alarm) {
         parts.mailbox().wakeBy(alarm);
     }
 
     /**
-     * Lets everything happen that has arrived, and leaves the rest to the next visit.
-     *
+     * Processes all pending events, and leaves the remaining work to the next visit.
      * @param isCrowded whether many groups are busy
      */
     public void briefTurn(boolean isCrowded) {
@@ -126,27 +120,27 @@ public final class HostedNode<C, R> {
                 && !replica.isHandingOver();
     }
 
-    /** {@return for how many nanoseconds at least no command reaches its deadline} */
+    /** {@return a lower bound on the time until a command reaches its deadline, in nanoseconds} */
     public long nanosToDeadline(long nowNanos) {
         return parts.proposals().nanosToDeadline(nowNanos);
     }
 
-    /** Takes a turn as a single node does, with the ticks that are due: for the catalog. */
+    /** Runs a turn like a standalone node, including the ticks that are due. Used for the catalog. */
     public void turn() {
         loop.turn();
     }
 
-    /** Takes a turn in which so many ticks pass, perhaps none, and deadlines are looked at. */
+    /** Runs a turn that advances the given number of ticks, possibly zero, and checks deadlines. */
     public void visit(int ticks) {
         loop.visit(ticks);
     }
 
-    /** Tells the protocol something; a turn must follow. */
+    /** Passes an input to the protocol. A turn must follow. */
     public void handle(Input input) {
         parts.driver().handle(input);
     }
 
-    /** {@return whether no call is open, and nothing else has to be looked at again and again} */
+    /** {@return whether no call is pending and nothing else needs polling} */
     public boolean isIdle() {
         return parts.proposals().isIdle()
                 && parts.reads().isIdle()
@@ -164,7 +158,7 @@ public final class HostedNode<C, R> {
                 : Math.min(timer, parts.proposals().dueInNanos(nowNanos));
     }
 
-    /** Gives back memory that much work has needed. */
+    /** Releases memory that was allocated under high load. */
     public void shrink() {
         parts.proposals().shrink();
     }
@@ -174,26 +168,26 @@ public final class HostedNode<C, R> {
         return parts.storage().backlogBytes() + parts.apply().backlogBytes();
     }
 
-    /** Ends every call, and takes no more. It must get no further turn. */
+    /** Fails all pending calls and rejects new ones. The node must not get another turn. */
     public void stop(@Nullable Throwable cause) {
         runtime.stop(cause);
     }
 
     // ---- peers
 
-    /** {@return what takes the frames that arrive} */
+    /** {@return the receiver of incoming frames} */
     public PeerGate gate() {
         return assembly.gate();
     }
 
-    /** {@return where the members can be reached, by their ids; any thread} */
+    /** {@return the members' addresses by id} Any thread may call this. */
     public Map<Integer, String> addresses() {
         return parts.addresses().members();
     }
 
     /**
-     * {@return whether a frame of another host counts} Of a catalog, which writes down how far that host's storage has
-     * come.
+     * {@return whether a frame from another host is accepted} Called on the catalog's node, which records the progress
+     * of that host's storage.
      */
     public boolean admits(Envelope envelope) {
         if (parts.handshake().problem(envelope.from(), envelope) != null) {
@@ -207,12 +201,11 @@ public final class HostedNode<C, R> {
     }
 
     /**
-     * Introduces a member of a group, in place of its greeting.
-     *
-     * @param member its id
-     * @param catalog has {@linkplain #admits admitted} its host
+     * Registers a member of a group, in place of a handshake.
+     * @param member the member's id
+     * @param catalog the node that has {@linkplain #admits admitted} the member's host
      * @param host the id of that host
-     * @param isReached whether that can be reached now
+     * @param isReached whether that host is currently reachable
      */
     public void meet(int member, HostedNode<?, ?> catalog, int host, boolean isReached) {
         parts.handshake().borrow(member, catalog.parts.handshake(), host);
@@ -220,13 +213,14 @@ public final class HostedNode<C, R> {
     }
 
     /**
-     * A group need not hear all members before it uses what all hosts can read: it may be created while one is away.
+     * Lets a group use the feature levels that all hosts support without first hearing from all its members, because it
+     * may be created while one is offline.
      */
     public void trust(HostedNode<?, ?> catalog) {
         parts.raising().trust(catalog.parts.levels());
     }
 
-    /** A member of a group has left it. */
+    /** Marks a member that has left the group as unreachable. */
     public void forget(int member) {
         gate().reachable(member, false);
     }

@@ -6,36 +6,32 @@ import dev.multipaxos.runtime.loop.Meters;
 import dev.multipaxos.runtime.loop.Room;
 
 /**
- * What a node has of its host, in place of its own, if it is one of many groups in a process. Such a node gets ticks
+ * The resources that a node shares with its host when it is one of many groups in a process. Such a node gets ticks
  * only when it is {@linkplain HostedNode#visit visited}.
- *
- * @param room what may wait for it
- * @param callbacks run what the application chains to its calls
- * @param meters measure all groups of its type
- * @param program what the process runs
- * @param host how the host is
+ * @param room the node's budget for pending calls
+ * @param callbacks run the stages that the application chains to its calls
+ * @param meters the meters of all groups of the node's type
+ * @param program the fingerprint of the code that the process runs
+ * @param host the state of the host
  */
 public record Hosting(Room room, Callbacks callbacks, Meters meters, Program program, Host host) {
 
-    /** What concerns all groups alike. */
+    /** The state that all groups of a host share. */
     public interface Host {
 
         /**
-         * {@return whether so much waits in all groups together that this one must not take more values; loop only}
-         *
-         * @param ownApplyBytes what waits for its own state machine
+         * {@return whether the combined backlog of all groups forbids this one to accept more values} Loop thread only.
+         * @param ownApplyBytes the backlog of this group's state machine
          */
         boolean isBehind(long ownApplyBytes);
 
-        /**
-         * {@return for how long the write to the journal lasts that is under way, in nanoseconds; 0 if there is none}
-         */
+        /** {@return the duration of the journal write in progress, in nanoseconds; 0 if there is none} */
         long writingNanos();
 
-        /** {@return milliseconds in which the host was running; any thread} */
+        /** {@return the milliseconds for which the host has been running} Any thread may call this. */
         long runningMillis();
 
-        /** {@return meters that nobody looks at: most groups find their records forced already} */
+        /** {@return meters that are not reported, because most groups find their records already synced} */
         Meters forces();
     }
 }

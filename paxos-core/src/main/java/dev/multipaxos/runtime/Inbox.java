@@ -39,7 +39,7 @@ import java.util.List;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
 
-/** What other threads tell the event loop, handed to whoever it concerns. Owned by the event loop. */
+/** Dispatches events from other threads to the components of the event loop. Owned by the event loop. */
 final class Inbox implements JournalEvents, PeerEvents, ExecutionEvents, CallEvents, SnapshotEvents {
     private static final Logger LOG = NodeLog.of(Inbox.class);
 
@@ -172,7 +172,7 @@ final class Inbox implements JournalEvents, PeerEvents, ExecutionEvents, CallEve
         changes.add(call);
     }
 
-    /** Stops the node, if a peer's word is enough for that. */
+    /** Stops the node if the peer's refusal is sufficient evidence. */
     @Override
     public void onExcluded(Hello.Refusal refusal) {
         StorageRefused refused = parts.founding().judge(refusal);
@@ -182,7 +182,7 @@ final class Inbox implements JournalEvents, PeerEvents, ExecutionEvents, CallEve
         if (refused.reason() != StorageRefused.Reason.OLD_COPY) {
             throw refused;
         }
-        // Each start makes a storage longer, so the others would take an old copy for the right one some day.
+        // Record the refusal: a storage grows with each start, so peers would eventually accept a stale copy.
         parts.storage().refuse(refused);
     }
 

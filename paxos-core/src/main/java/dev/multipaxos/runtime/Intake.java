@@ -8,12 +8,15 @@ import dev.multipaxos.spi.DiskSpace;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Whether this node can take more values: what its disk has room for, and what waits for disk and state machine. Owned by the event
- * loop.
+ * Admission control: decides whether this node accepts more values, based on free disk space and on the backlogs of the
+ * journal and the state machine. Owned by the event loop.
  */
 final class Intake {
 
-    /** A leader goes on without its own disk for as long as the others choose; but its memory holds only so much. */
+    /**
+     * The number of election timeouts after which a write counts as hung. A leader can continue without its own disk
+     * while the other members choose values, but its memory is limited.
+     */
     private static final int HANG_ELECTIONS = 8;
 
     private final LoopParts parts;
@@ -26,7 +29,7 @@ final class Intake {
     private final boolean isWitness;
     private final long hangNanos;
     private boolean mayLead = true;
-    private boolean leaving; // another was asked to take over
+    private boolean leaving; // a leadership transfer was requested
 
     Intake(NodeSettings<?, ?> settings, LoopParts parts, Leadership leadership, TurnClock clock) {
         this.parts = parts;
@@ -41,10 +44,7 @@ final class Intake {
         this.backlogBytesMax = settings.limits().inFlightBytes() * 2;
     }
 
-    /**
-     * {@return whether so much waits for this node's disk or state machine, or so little fits on the disk, that it must
-     * not take more values, from itself or others}
-     */
+    /** {@return whether a backlog or a lack of disk space forbids this node to accept more values, local or remote} */
     boolean isBehind() {
         return room.isShort()
                 || parts.storage().backlogBytes() > backlogBytesMax
@@ -52,31 +52,30 @@ final class Intake {
                 || (host != null && host.isBehind(parts.apply().backlogBytes()));
     }
 
-    /** {@return whether the disk takes no more commands} */
+    /** {@return whether the disk is too full for more commands} */
     boolean isDiskFull() {
         return room.isShort();
     }
 
-    /** {@return what a command's caller is told then} */
+    /** {@return the exception for a command that is rejected because the disk is full} */
     PaxosException refusal() {
         return room.refusal();
     }
 
-    /** {@return what nodes say to each other of that} */
+    /** {@return the disk status reports of all nodes} */
     FullDisks disks() {
         return disks;
     }
 
-    /** {@return whether this node may lead} */
     boolean mayLead() {
         return mayLead;
     }
 
     /**
-     * Looks at the disk. A witness never leads, and a node whose disk is nearly full leaves that to others, as soon as
-     * there are any. What has not left yet is refused: it could be executed elsewhere, but its answer would be learned
-     * here only when there is room again. One whose disk hangs hands over, if anybody can take over; where all disks
-     * are slow, it goes on for as long as it can take values.
+     * Checks the disk and decides whether this node may lead. A witness never leads, and a node with a nearly full disk
+     * leads only if no other node can. Such a node rejects unsent commands: they could be executed elsewhere, but it
+     * would learn their results only after space is freed. A leader with a hung disk transfers leadership if another
+     * member can take over. If all disks are slow, it leads for as long as it can accept values.
      */
     void notice() {
         boolean hasChanged = room.hasChanged();
@@ -102,7 +101,7 @@ final class Intake {
         parts.listener().diskSpaceChanged(room.space());
     }
 
-    /** A leader that had better not lead asks once whether another can, so that nobody has to miss it. */
+    /** A leader that should step down first tries one transfer, which spares the cluster an election timeout. */
     private void handOver(boolean shallLeave) {
         if (shallLeave && !leaving && leadership.isLeading()) {
             leaving = true;

@@ -30,13 +30,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * How a node finds the cluster that it joins: on a used directory the disk says it, on an empty one whoever is asked. For one start, before
- * the storage is opened; it never founds.
+ * Discovers the cluster that a node joins: from the data directory if it was used before, otherwise from the seeds. It
+ * never bootstraps a cluster. Used for one start, before the storage is opened.
  */
 final class JoinStart {
     private static final Logger LOG = LoggerFactory.getLogger(JoinStart.class);
 
-    /** After so long whoever could not be asked is asked again. */
+    /** The interval for retrying seeds whose request failed. */
     private static final long PAUSE_MILLIS = 200;
 
     private final NodeSettings<?, ?> settings;
@@ -48,11 +48,10 @@ final class JoinStart {
     }
 
     /**
-     * Completes what a node was told.
-     *
-     * @param settings of a node that joins, its {@link Joining} without a founding record; its id is 0 if any will do
-     * @return the same with all that is missing; perhaps with a transport that runs already
-     * @throws IOException if nobody can be asked; nothing was written, and everything was released
+     * Completes the settings of a joining node.
+     * @param settings settings whose {@link Joining} lacks a founding record; a node id of 0 means any free id
+     * @return the completed settings, whose transport may already be running
+     * @throws IOException if no seed responds; nothing was written, and all resources were released
      */
     static <C, R> NodeSettings<C, R> complete(NodeSettings<C, R> settings, Joining joining) throws IOException {
         Bytes stored = settings.storage().foundingRecord();
@@ -97,7 +96,7 @@ final class JoinStart {
         }
     }
 
-    /** An id that no member ever had, nor any node that is known. */
+    /** Returns an id that no current or former member and no known node has. */
     private static int free(ClientMessage.Description cluster) {
         Register register = cluster.register();
         long highest = register.named().last(register.named().count() - 1);
@@ -107,7 +106,7 @@ final class JoinStart {
         return (int) highest + 1;
     }
 
-    /** Asks all at the same time, for as long as a call may take: one that is silent must not take the time of the others. */
+    /** Queries all seeds in parallel until the call timeout, so that an unresponsive seed does not delay the others. */
     private ClientMessage.Description ask(Transport transport) throws IOException {
         long deadline = System.nanoTime() + settings.timing().callDeadline().toNanos();
         Questions questions = new Questions();
@@ -134,11 +133,11 @@ final class JoinStart {
         }
     }
 
-    /** What is asked at the seeds. The transport tells what comes of it, on any thread. */
+    /** The requests to the seeds. The transport reports their results on any thread. */
     private final class Questions {
         final CompletableFuture<ClientMessage.Description> described = new CompletableFuture<>();
         final Set<String> open = ConcurrentHashMap.newKeySet();
-        private final Map<String, String> troubles = new ConcurrentHashMap<>(); // what came of the last one to each
+        private final Map<String, String> troubles = new ConcurrentHashMap<>(); // the last error of each seed
 
         Transport.Answer to(String seed) {
             return new Transport.Answer() {
@@ -170,12 +169,12 @@ final class JoinStart {
         }
     }
 
-    /** {@return what a client says first that asks about the members; 0 for any cluster} */
+    /** {@return the handshake of a client that requests the members} A cluster id of 0 matches any cluster. */
     static Bytes greeting(int group, long cluster) {
         return HelloCodec.encode(new Hello.Client(Hello.PROTOCOL_VERSION, cluster, group));
     }
 
-    /** {@return the question who somebody is, and who the members are} */
+    /** {@return the request for a node's identity and the members of its cluster} */
     static Bytes question() {
         return ClientCodec.head(new ClientMessage.Describe(1));
     }

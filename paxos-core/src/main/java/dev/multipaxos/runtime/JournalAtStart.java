@@ -14,10 +14,7 @@ import dev.multipaxos.wire.RuntimeRecord;
 import dev.multipaxos.wire.WireException;
 import org.jspecify.annotations.Nullable;
 
-/**
- * What a node reads from its journal when it starts: the core gets the records of the protocol, and the rest is noted
- * here.
- */
+/** Reads the journal at startup. Protocol records are passed to the core, and the others are collected here. */
 final class JournalAtStart implements DurableStorage.RecordVisitor {
 
     private final long beginSlot;
@@ -29,15 +26,15 @@ final class JournalAtStart implements DurableStorage.RecordVisitor {
     private long bytes; // of the slots that were executed
     private long damagedUpTo = -1;
     private @Nullable RestartPoint restartPoint;
-    private boolean voted; // who is not confirmed lets the protocol write nothing, but earlier versions did
+    private boolean voted; // an unconfirmed node writes no protocol records, but earlier versions did
 
     /**
-     * Begins.
-     *
+     * Creates the visitor.
      * @param beginSlot the last slot whose effects the state machine holds
-     * @param replay takes the records of the protocol
-     * @param refusal is thrown at the first of them; null if this is the storage's cluster
-     * @param restored whether the journal begins with what another cluster has chosen: no vote of this storage
+     * @param replay receives the protocol records
+     * @param refusal thrown at the first protocol record; null if the storage belongs to this cluster
+     * @param restored whether the journal begins with another cluster's chosen values, which are not votes of this
+     *     storage
      * @param store compares the records with the state machine's own store
      */
     JournalAtStart(
@@ -55,7 +52,7 @@ final class JournalAtStart implements DurableStorage.RecordVisitor {
         store.damaged();
         restartPoint = null; // a later one may be among the lost records
         damagedUpTo = Math.max(damagedUpTo, slotTo);
-        voted |= slotTo > 0; // and the confirmation may be among what is lost
+        voted |= slotTo > 0; // the confirmation may be among the lost records
         standing.note(new Record.Promised(promised));
         replay.damaged(slotFrom, slotTo, promised);
     }
@@ -88,7 +85,7 @@ final class JournalAtStart implements DurableStorage.RecordVisitor {
         return record instanceof Record.Chosen || record instanceof Record.ChosenUpTo;
     }
 
-    /** {@return what it says that touches no slot} */
+    /** {@return the journal state that belongs to no slot} */
     Standing standing() {
         return standing;
     }
@@ -99,26 +96,22 @@ final class JournalAtStart implements DurableStorage.RecordVisitor {
         return restartPoint;
     }
 
-    /** {@return about how much of it lies behind the slot that the state machine began with} */
+    /** {@return the approximate size of the records after the state machine's initial slot} */
     long bytes() {
         return bytes;
     }
 
-    /**
-     * {@return the last slot of which records are lost; 0 if what was lost touched none, negative if nothing was lost}
-     */
+    /** {@return the last slot with lost records; 0 if they affected no slot, negative if nothing was lost} */
     long damagedUpTo() {
         return damagedUpTo;
     }
 
-    /**
-     * {@return whether this storage has voted, may have, or was let; or holds a past that belongs to its cluster alone}
-     */
+    /** {@return whether this storage has voted, may have voted, was allowed to vote, or holds its cluster's history} */
     boolean hasVoted() {
         return restored || voted || damagedUpTo >= 0 || standing.isConfirmed() || standing.installed() > 0;
     }
 
-    /** {@return whether this storage may vote without asking the other founders} */
+    /** {@return whether this storage may vote without confirmation from the other initial members} */
     boolean isConfirmed() {
         return voted || standing.isConfirmed();
     }

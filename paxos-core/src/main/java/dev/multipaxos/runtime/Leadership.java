@@ -12,16 +12,16 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * Who leads, as far as this node knows: commands of its own go there, and whatever waited for the one before is told when that
- * changes. Owned by the event loop.
+ * Tracks the leader that this node knows of, routes local commands to it, and notifies pending operations when the
+ * leader changes. Owned by the event loop.
  */
 final class Leadership implements PendingProposals.Target {
     private static final Logger LOG = NodeLog.of(Leadership.class);
 
-    /** Longer than anything is waited for before it is sent again. */
+    /** A duration that exceeds every retry interval. */
     private static final long LONG_NANOS = Long.MAX_VALUE / 2;
 
-    /** What others may see of the protocol. */
+    /** The protocol state that is published to other threads. */
     record View(
             Role role, int leader, Ballot promised, long chosenUpTo, long knownUpTo, long clearedUpTo, long logBytes) {
         static View of(Replica replica) {
@@ -61,12 +61,11 @@ final class Leadership implements PendingProposals.Target {
         this.handOvers = new HandOvers(self, parts, this);
     }
 
-    /** {@return who wants another leader} */
     HandOvers handOvers() {
         return handOvers;
     }
 
-    /** Looks who leads. {@return whether another one does, or the same one at another ballot} */
+    /** Checks the current leader, and returns whether the leader or its ballot has changed. */
     boolean notice() {
         boolean leads = replica.isLeader();
         int known = leads ? self : replica.leader();
@@ -96,7 +95,8 @@ final class Leadership implements PendingProposals.Target {
                     "node {}: node {} leads{}, chosen up to slot {}",
                     self,
                     leader,
-                    ballot.node() == leader ? " at ballot " + ballot : "", // else it is that of an earlier leader
+                    // otherwise the ballot is an earlier leader's
+                    ballot.node() == leader ? " at ballot " + ballot : "",
                     replica.chosenUpTo());
         }
         parts.clients().leaderChanged(leading, leader);
@@ -104,17 +104,17 @@ final class Leadership implements PendingProposals.Target {
         parts.meters().leaderChanged(leader, ballot.round());
     }
 
-    /** Lets others see what the protocol looks like now. */
+    /** Publishes the current protocol state to other threads. */
     void publish() {
         view = View.of(replica);
     }
 
-    /** {@return what the protocol looked like when that was last published; any thread} */
+    /** {@return the last published protocol state} Any thread may call this. */
     View view() {
         return view;
     }
 
-    /** {@return who leads; 0 if nobody is known to} */
+    /** {@return the id of the leader; 0 if none is known} */
     int leader() {
         return leader;
     }
@@ -124,7 +124,7 @@ final class Leadership implements PendingProposals.Target {
         return leading;
     }
 
-    /** Sends again what the leader elsewhere has not dealt with in time. */
+    /** Resends the forwarded commands that the leader has not handled in time. */
     void retry() {
         if (!leading) {
             forwarded.forgetEnded();
@@ -143,7 +143,7 @@ final class Leadership implements PendingProposals.Target {
             parts.batcher().add(command, call);
         } else if (call == null || forwarded.add(call)) {
             parts.forwarder().add(command, call, leader, clock.nowNanos());
-        } else { // as if the transport had dropped it, and long ago: the next sweep sends it
+        } else { // treat it as dropped long ago, so that the next sweep resends it
             call.notForwarded(clock.nowNanos() - LONG_NANOS);
         }
     }

@@ -5,14 +5,14 @@ import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.wire.Levels;
 import org.slf4j.Logger;
 
-/** Sees to it that nobody is left behind by what the log says that all members can read. Owned by the event loop. */
+/** Enforces the cluster's feature levels, as recorded in the log, on peers and storage. Owned by the event loop. */
 final class LevelWatch {
     private static final Logger LOG = NodeLog.of(LevelWatch.class);
 
     private final int self;
     private final LoopParts parts;
     private final TurnClock clock;
-    private Levels levels = Levels.NONE; // what all can read, as far as others were told
+    private Levels levels = Levels.NONE; // the agreed levels that were last passed on
 
     LevelWatch(int self, LoopParts parts, TurnClock clock) {
         this.self = self;
@@ -20,7 +20,7 @@ final class LevelWatch {
         this.clock = clock;
     }
 
-    /** Looks what is executed: other members must be able to read what the log says that all can. */
+    /** Checks the executed log for raised levels, and requires them of peers and of the storage. */
     void notice() {
         Levels now = parts.levels().now();
         if (now.equals(levels)) {
@@ -40,7 +40,9 @@ final class LevelWatch {
         }
     }
 
-    /** Has the log say what all members can read, before anything that needs it. {@return whether there was something to say} */
+    /**
+     * Proposes the levels that all members support, ahead of any value that needs them. Returns whether it proposed.
+     */
     boolean raise() {
         Bytes batch = parts.raising().next();
         Levels raised = Levels.raisedBy(batch);
@@ -51,7 +53,7 @@ final class LevelWatch {
         return raised != null;
     }
 
-    /** Before a vote for a rise is written: an earlier version must not open what it could not read. */
+    /** Called before a vote for higher levels is written, so that an older version refuses a storage it cannot read. */
     static void requireOfStorage(LoopParts parts, Levels raised) {
         parts.storage().require(parts.levels().now().raisedTo(raised));
     }

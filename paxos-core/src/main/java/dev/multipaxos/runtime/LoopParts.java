@@ -28,7 +28,7 @@ import java.util.function.IntToLongFunction;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** What the event loop works with. */
+/** The collaborators of the event loop. */
 record LoopParts(
         Driver driver,
         Mailbox<Inbox> mailbox,
@@ -56,7 +56,6 @@ record LoopParts(
         Meters meters,
         Hosting.@Nullable Host host) {
 
-    /** {@return the protocol} */
     Replica replica() {
         return driver.replica();
     }

@@ -30,14 +30,14 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Changes of the members that are wanted: this node's callers ask the leader again and again, and read in their own log what became of it; and
- * while this node leads it makes of the first wish a change of the members as they are. Whoever leads next is asked like the one before, so
- * nothing of this needs to last. Owned by the event loop.
+ * Handles membership change requests. For a local caller, it repeats the request to the leader and reads the outcome
+ * from the local log. On the leader, it turns the oldest request into a change of the current configuration. Requests
+ * are repeated to each new leader, so none of this state needs to be durable. Owned by the event loop.
  */
 final class MemberChanges implements MemberDesk {
 
     private static final long ASK_NANOS = 100_000_000;
-    /** A wish that was not repeated for so long is not wanted any more. */
+    /** A request that is not repeated within this time is dropped. */
     private static final long FORGET_NANOS = 2_000_000_000;
 
     private final NodeSettings<?, ?> settings;
@@ -49,7 +49,7 @@ final class MemberChanges implements MemberDesk {
     private final TurnClock clock;
     private final List<ChangeCall> calls = new ArrayList<>();
     private final Map<Long, Long> wanted =
-            new LinkedHashMap<>(); // when each wish was heard last, in the order in which they came
+            new LinkedHashMap<>(); // when each request was last received, in order of arrival
     private long askedNanos;
 
     MemberChanges(
@@ -73,10 +73,10 @@ final class MemberChanges implements MemberDesk {
 
     void add(ChangeCall call) {
         calls.add(call);
-        askedNanos = clock.nowNanos() - ASK_NANOS; // at once
+        askedNanos = clock.nowNanos() - ASK_NANOS; // send immediately
     }
 
-    /** Looks how far the changes are, and asks for them again. Now and then. */
+    /** Checks the progress of the local requests and repeats them. Called periodically. */
     void sweep(long nowNanos) {
         boolean asks = nowNanos - askedNanos >= ASK_NANOS;
         askedNanos = asks ? nowNanos : askedNanos;
@@ -105,7 +105,7 @@ final class MemberChanges implements MemberDesk {
         parts.clients().tellMembers();
     }
 
-    /** {@return whether those whom the last change names decide by now} */
+    /** {@return whether the configuration of the last change is in effect} */
     private boolean governs(Register register) {
         return replica.chosenUpTo() >= register.version() + settings.limits().alpha() - 1;
     }
@@ -125,7 +125,7 @@ final class MemberChanges implements MemberDesk {
         }
     }
 
-    /** The leader has answered. */
+    /** Handles the leader's response. */
     void onProgress(int leader, WishProgress progress) {
         for (ChangeCall call : calls) {
             if (call.id() == progress.change()) {
@@ -141,7 +141,7 @@ final class MemberChanges implements MemberDesk {
 
     // ---- while this node leads
 
-    /** Another node wants a change. */
+    /** Handles a change request from another node. */
     void onWish(int from, Wish wish) {
         if (leadership.isLeading()) {
             parts.outbox().send(from, new Edge.ChangeProgress(lead(wish)));
@@ -155,7 +155,7 @@ final class MemberChanges implements MemberDesk {
 
     private void forget(long nowNanos) {
         if (wanted.values().removeIf(heard -> nowNanos - heard > FORGET_NANOS)) {
-            parts.driver().handle(new Input.Change(null)); // whoever is next asks again
+            parts.driver().handle(new Input.Change(null)); // the next requester repeats its request
         }
     }
 
@@ -190,7 +190,7 @@ final class MemberChanges implements MemberDesk {
         return new WishProgress(wish.change(), 0, 0, problem, true);
     }
 
-    /** Whether this is the wish that is carried out at the moment. */
+    /** Returns whether this is the request that is currently being carried out. */
     private boolean isFirst(Wish wish) {
         return !wanted.isEmpty() && wanted.keySet().iterator().next() == wish.change();
     }
@@ -199,7 +199,7 @@ final class MemberChanges implements MemberDesk {
         return new WishProgress(wish.change(), node, slots, why, false);
     }
 
-    /** Says why a wish can never take effect; null if it may. */
+    /** Returns why a request can never take effect, or null if it can. */
     private @Nullable String problem(Register register, Wish wish) {
         if (register.mayHaveForgotten(wish.base())) {
             return "so many changes have followed since it was asked for first that nobody knows whether it took effect:"
@@ -234,7 +234,7 @@ final class MemberChanges implements MemberDesk {
         } else if (wish.phase1() == 0 && !isMajority(register.members())) {
             return "the members decide by quorums of their own: say with withQuorums(…) how many of the "
                     + (zones ? "zones" : count) + " decide then";
-        } else if (!zones && doMiss(wish, count)) { // of zones it is known when each new node has said its own
+        } else if (!zones && doMiss(wish, count)) { // zones are checked once each new node has reported its zone
             return miss(wish, count, "members");
         } else if (identity.founding().members().size() == 1
                 && settings.joining() == null
@@ -271,7 +271,9 @@ final class MemberChanges implements MemberDesk {
         return (int) register.named().last(register.named().count() - 1) + 1;
     }
 
-    /** Makes of a wish a change of the members as they are, each with the storage with which it takes part in the protocol. */
+    /**
+     * Turns a request into a new configuration, in which each voter has the storage id that it uses in the protocol.
+     */
     private WishProgress propose(Register register, Wish wish) {
         TreeSet<Integer> nodes = new TreeSet<>(nodes(register, wish).toList());
         if (nodes.stream().noneMatch(node -> parts.addresses().kind(node) == Contact.Kind.STATE)) {
@@ -333,14 +335,14 @@ final class MemberChanges implements MemberDesk {
                 : waiting(wish, awaited.node(), awaited.slots(), reason(awaited.node(), awaited.slots()));
     }
 
-    /** A pin is no source: it may be that of a twin, which was never confirmed. */
+    /** A pinned storage id is not used, because it may belong to a duplicate node that was never confirmed. */
     private long storage(Register register, int node) {
         long named = register.members().storage(node);
         long known = named == 0 ? replica.storage(node) : named;
         return known == 0 ? parts.announcedStorage().applyAsLong(node) : known;
     }
 
-    /** {@return why a change waits for a node: one that was refused here does not know more than that} */
+    /** {@return why a change waits for a node} If this node refused its handshake, only this node knows the details. */
     private String reason(int node, long slots) {
         String lack = parts.handshake().lack(node);
         String full = disks.of(node);
@@ -352,7 +354,7 @@ final class MemberChanges implements MemberDesk {
         return wanted == null ? register.members().hasZones() : wanted;
     }
 
-    /** A member that has a zone keeps it; others say their own. */
+    /** A member that has a zone keeps it. Other nodes report their own zone. */
     private String zone(Configuration members, int node) {
         String zone = members.zone(node);
         return zone.isEmpty() ? parts.addresses().zone(node) : zone;

@@ -20,7 +20,7 @@ import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
 import org.slf4j.Logger;
 
-/** Reads what other members send, and hands it to whoever it concerns. Owned by the event loop. */
+/** Decodes frames from other members and dispatches them. Owned by the event loop. */
 final class MemberFrames implements PeerFrames {
     private static final Logger LOG = NodeLog.of(MemberFrames.class);
 
@@ -67,7 +67,7 @@ final class MemberFrames implements PeerFrames {
         this.pauseNanos = settings.timing().heartbeat().toNanos();
     }
 
-    /** A member has sent a frame. */
+    /** Decodes and dispatches one frame. */
     void read(PeerGate.PeerFrame frame) {
         sender = frame.node();
         wasEdge = false;
@@ -79,7 +79,7 @@ final class MemberFrames implements PeerFrames {
         }
     }
 
-    /** Drops a frame that is not what it should be; of each kind the first is logged. */
+    /** Drops an invalid frame, and logs the first one of each kind. */
     private void refuse(String problem) {
         refused.incrementAndGet();
         if (complained.size() < COMPLAINTS_MAX && complained.add(sender + problem)) {
@@ -91,7 +91,7 @@ final class MemberFrames implements PeerFrames {
         }
     }
 
-    /** {@return whether the frame that was read last said something beside the protocol} */
+    /** {@return whether the last frame held a message outside the consensus protocol} */
     boolean wasEdge() {
         return wasEdge;
     }
@@ -110,7 +110,7 @@ final class MemberFrames implements PeerFrames {
             }
             return true;
         } else if (parts.handshake().awaitsDisk(sender)) {
-            refused.incrementAndGet(); // it will not be long: nothing is wrong
+            refused.incrementAndGet(); // a brief, normal condition, so it is not logged
         } else {
             refuse(problem);
         }
@@ -122,7 +122,7 @@ final class MemberFrames implements PeerFrames {
         if (!counts(envelope)) {
             return;
         } else if (!parts.founding().isOver() || isTooMuch(message) || !takesPart()) {
-            refused.incrementAndGet(); // it is sent again; what waits for disk and state machine stays bounded
+            refused.incrementAndGet(); // the sender retransmits; this bounds the disk and apply backlogs
         } else if (!sources.admits(envelope.from(), message)) {
             refused.incrementAndGet();
         } else if (!replacesFirstSlot(envelope.from(), message) && mayKeep(message)) {
@@ -151,15 +151,18 @@ final class MemberFrames implements PeerFrames {
     }
 
     /**
-     * Whoever answers can become a member, and a good one may go for it. So a new node is silent until its disk can
-     * keep something, and until its seeds have confirmed the cluster.
+     * A node that responds can become a member and replace a healthy one. A new node therefore does not respond until
+     * its disk has free space and its seeds have confirmed the cluster.
      */
     private boolean takesPart() {
         return (!intake.isDiskFull() && !seeds.isPending())
                 || replica.register().isMember(self);
     }
 
-    /** Whether this node can read what a message brings. If it is what raises the levels, others must be able to from now on. */
+    /**
+     * Returns whether this node can read the values in a message. If they raise the levels, peers must support the new
+     * levels from now on.
+     */
     private boolean mayKeep(Message message) {
         Levels raised = Raising.raisedBy(message);
         if (raised == null) {
@@ -204,7 +207,7 @@ final class MemberFrames implements PeerFrames {
             leadership.handOvers().onHandOver(from, wanted);
         } else if (edge instanceof Edge.HandOverRefused refused) {
             leadership.handOvers().onRefused(from, refused);
-        } else if (edge instanceof Edge.PinRequest) { // its frames count, so its storage is on this disk
+        } else if (edge instanceof Edge.PinRequest) { // its frames are accepted, so its storage id is durable here
             parts.outbox().send(from, new Edge.PinReply(envelope.storageId()));
         } else if (edge instanceof Edge.PinReply reply && parts.founding().agrees(from, reply)) {
             parts.storage().noteNow(parts.founding().record(), replica.promised());
@@ -218,7 +221,7 @@ final class MemberFrames implements PeerFrames {
             changes.onWish(from, wanted.wish());
         } else if (edge instanceof Edge.ChangeProgress answer) {
             changes.onProgress(from, answer.progress());
-        } else if (parts.founding().isOver()) { // before, nothing is installed
+        } else if (parts.founding().isOver()) { // no snapshot is installed during bootstrap
             onSnapshots(from, edge);
         }
     }

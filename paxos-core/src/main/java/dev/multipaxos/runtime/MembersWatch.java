@@ -15,7 +15,7 @@ import dev.multipaxos.wire.Levels;
 import java.util.Set;
 import org.slf4j.Logger;
 
-/** Sees to all that follows when the log says something new of the members. Owned by the event loop. */
+/** Updates the rest of the node when the log changes the membership. Owned by the event loop. */
 final class MembersWatch {
     private static final Logger LOG = NodeLog.of(MembersWatch.class);
 
@@ -42,9 +42,8 @@ final class MembersWatch {
     }
 
     /**
-     * Looks what was read.
-     *
-     * @throws StorageRefused if this node must not go on
+     * Checks for a new membership state.
+     * @throws StorageRefused if this node must stop
      */
     void notice() {
         Register register = replica.register();
@@ -57,7 +56,8 @@ final class MembersWatch {
             LevelWatch.requireOfStorage(parts, Levels.MEMBERS);
             noteContacts();
         }
-        // Whoever it led hears from it that the change is settled, and elects another.
+        // A removed leader stops after a delay, so that its followers learn that the change is settled and elect
+        // another.
         if (removed
                 && clock.nowNanos() - removedNanos
                         >= settings.timing().election().toNanos()) {

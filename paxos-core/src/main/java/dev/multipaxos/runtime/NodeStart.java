@@ -25,23 +25,22 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * How a node comes to run: storage, replay, transport, threads. A start that fails gives back what it has taken itself,
- * and touches nothing else: storage and transport may be those of a node that runs.
+ * Starts a node: storage, replay, transport and threads. A failed start releases only the resources that it acquired,
+ * because the storage and the transport may belong to a running node.
  */
 public final class NodeStart {
 
     private NodeStart() {}
 
     /**
-     * Starts a node: storage, replay, transport, threads. An interrupt of the calling thread that came before waits
-     * until it is done; the application's code finds its own class loader.
-     *
-     * @param told what it was told
-     * @param <C> commands
-     * @param <R> their answers
+     * Starts a node. A pending interrupt of the calling thread is deferred until the start ends. Application code runs
+     * with its own class loader as the context class loader.
+     * @param told the configured settings
+     * @param <C> the command type
+     * @param <R> the result type
      * @return the running node
-     * @throws PaxosException.InvalidConfiguration if the state machine belongs to another start; nothing was touched
-     * @throws PaxosException.StartFailed if it cannot; everything was released
+     * @throws PaxosException.InvalidConfiguration if the state machine belongs to another start; nothing was changed
+     * @throws PaxosException.StartFailed if the start fails; all resources were released
      */
     public static <C, R> NodeRuntime<C, R> start(NodeSettings<C, R> told) {
         NodeSettings<C, R> settings = told;
@@ -50,7 +49,7 @@ public final class NodeStart {
         Thread caller = Thread.currentThread();
         ClassLoader loader = caller.getContextClassLoader();
         caller.setContextClassLoader(settings.stateMachine().getClass().getClassLoader());
-        boolean interrupted = Thread.interrupted(); // it would close the files
+        boolean interrupted = Thread.interrupted(); // an interrupt would close the file channels
         boolean runs = false;
         try {
             checkLibraries(settings);
@@ -82,7 +81,9 @@ public final class NodeStart {
         }
     }
 
-    /** Before anything is written: what the application brings may be missing, or have another version. */
+    /**
+     * Checks, before anything is written, that the libraries supplied by the application are present and compatible.
+     */
     static void checkLibraries(NodeSettings<?, ?> settings) throws IOException {
         try {
             Logger log = LoggerFactory.getLogger(NodeStart.class);
@@ -100,9 +101,7 @@ public final class NodeStart {
         settings.transport().check();
     }
 
-    /**
-     * Says why other members cannot reach a node at the address where it listens; empty if nothing is known against it.
-     */
+    /** Returns why other members cannot reach a node at its bind address, or an empty string if no problem is known. */
     static String unreachable(int node, String bind, Membership membership) {
         List<Member> elsewhere = membership.members().stream()
                 .filter(member -> member.id() != node && !Address.isLoopback(member.address()))
@@ -115,7 +114,7 @@ public final class NodeStart {
                         + " bind(\"0.0.0.0:port\")";
     }
 
-    /** Says why other members cannot reach a node where it tells them that it is; empty if nothing is known against it. */
+    /** Returns why other members cannot reach a node at its advertised address; empty if no problem is known. */
     static String unreachable(String address, List<String> seeds) {
         List<String> elsewhere =
                 seeds.stream().filter(seed -> !Address.isLoopback(seed)).toList();
@@ -127,16 +126,16 @@ public final class NodeStart {
                         + " bind(\"0.0.0.0:port\") if that is another";
     }
 
-    /** Lets a node run that was put together, or takes it apart again. */
+    /** Runs an assembled node, or closes it if that fails. */
     private static void run(NodeSettings<?, ?> settings, NodeRuntime<?, ?> node, AtomicBoolean executed)
             throws IOException {
         try {
             listen(node);
-            executed.set(true); // by the first threads, if a later one cannot be had
-            node.run(); // last: until its threads run, whatever fails leaves nothing behind but the ports
+            executed.set(true); // the first threads may execute commands even if a later one fails to start
+            node.run(); // last, so that an earlier failure leaves only storage and transport to close
         } catch (Throwable failure) {
             release(failure, node::close);
-            if (node.status().port() != 0) { // else the transport was not started, or by another node
+            if (node.status().port() != 0) { // otherwise the transport was not started, or another node started it
                 release(failure, settings.transport()::close);
             }
             throw failure;
@@ -156,9 +155,8 @@ public final class NodeStart {
     }
 
     /**
-     * Opens the storage, executes what it holds, and puts a node together that does nothing yet.
-     *
-     * @throws StorageException if the storage cannot be had or read
+     * Opens the storage, replays its contents, and assembles a node that is not yet running.
+     * @throws StorageException if the storage cannot be opened or read
      */
     static <C, R> NodeRuntime<C, R> open(NodeSettings<C, R> settings, Wiring wiring) throws StorageException {
         return open(settings, wiring, new AtomicBoolean());
@@ -169,7 +167,7 @@ public final class NodeStart {
         DurableStorage storage = settings.storage();
         Founding founding = Founding.of(settings);
         DurableStorage.Identity identity = storage.open(settings.node(), founding.encoded());
-        try { // from here on the storage is this start's
+        try { // from here on, this start owns the storage
             Execution<C, R> execution = new Execution<>(
                     settings.stateMachine(),
                     settings.commands(),

@@ -14,39 +14,38 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The threads of a running node, and the wait for their end. What the disk is at is waited for however long it takes, code of the
- * application only for a while, and a thread that has called {@link System#exit} not at all: it waits for who closes the node.
- * Thread-safe.
+ * Starts the threads of a node and waits for them to end. Disk operations are awaited without a limit, and application
+ * code only up to a timeout. A thread that has called {@link System#exit} is not awaited, because it is itself waiting
+ * for the thread that closes the node. Thread-safe.
  */
 public final class NodeThreads {
     private static final Logger LOG = LoggerFactory.getLogger(NodeThreads.class);
 
-    /** So long altogether the end of a node is held up by the application's code. */
+    /** The maximum total time for which application code can delay the shutdown of a node. */
     private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     private static final long LOOK_MILLIS = 50;
 
-    /** A thread that was made and does not run by then never will: the machine had no room for it. */
+    /** A thread that has not started within this time is assumed to have failed for lack of resources. */
     private static final long START_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private final int node;
     private final @Nullable ClassLoader loader;
-    private final Set<Thread> applications = ConcurrentHashMap.newKeySet(); // that run nothing but its callbacks
-    private final Set<Thread> closing = ConcurrentHashMap.newKeySet(); // each waits for the others
+    private final Set<Thread> applications = ConcurrentHashMap.newKeySet(); // threads that run only callbacks
+    private final Set<Thread> closing = ConcurrentHashMap.newKeySet(); // threads inside awaitEnd
     private volatile List<Thread> jobs = List.of();
 
     /**
-     * Begins without any.
-     *
+     * Creates an empty set of threads.
      * @param node the node's id
-     * @param loader by which the application's code finds its classes; null for that of whoever starts the node
+     * @param loader the context class loader for application code; null to inherit that of the starting thread
      */
     public NodeThreads(int node, @Nullable ClassLoader loader) {
         this.node = node;
         this.loader = loader;
     }
 
-    /** Lets the threads run that a node has from its start to its end. Once. */
+    /** Starts the threads that run for the node's whole lifetime. Call it only once. */
     public void run(List<Thread> threads) {
         threads.forEach(this::prepare);
         jobs = threads;
@@ -56,13 +55,13 @@ public final class NodeThreads {
                 thread.start();
                 started.add(thread);
             }
-        } catch (Throwable e) { // the machine has no room for another thread: the end of those that run is waited for
+        } catch (Throwable e) { // no more threads can be created; only the started ones are awaited
             jobs = started;
             throw e;
         }
     }
 
-    /** {@return what makes threads for callbacks of the application} */
+    /** {@return a factory for threads that run application callbacks} */
     public ThreadFactory forCallbacks(String name) {
         return work -> {
             Thread thread = new Thread(work, "paxos-" + node + "-" + name);
@@ -80,15 +79,14 @@ public final class NodeThreads {
         }
     }
 
-    /** {@return whether the calling thread has something to do for the node's end} */
+    /** {@return whether the calling thread is one of the node's jobs, which take part in its shutdown} */
     public boolean isJob() {
         return jobs.contains(Thread.currentThread());
     }
 
     /**
-     * Waits until all have ended, but for the calling one.
-     *
-     * @return those that have not, as they are in the application's code
+     * Waits until all threads except the calling one have ended.
+     * @return the threads that are still running application code
      */
     public List<Thread> awaitEnd() {
         Thread self = Thread.currentThread();
@@ -107,12 +105,12 @@ public final class NodeThreads {
         } finally {
             closing.remove(self);
             if (interrupted) {
-                self.interrupt(); // told to the caller at the end: a node half closed would keep its storage
+                self.interrupt(); // deferred until now, because a half-closed node would keep its storage locked
             }
         }
     }
 
-    /** {@return a thread that runs callbacks, and is to be waited for; the last of them may make another} */
+    /** {@return the next callback thread to wait for, or null} A callback thread may create another before it ends. */
     private @Nullable Thread callback(List<Thread> left) {
         for (Thread thread : applications) {
             if (thread.getState() != Thread.State.TERMINATED && !left.contains(thread) && !closing.contains(thread)) {
@@ -122,7 +120,7 @@ public final class NodeThreads {
         return null;
     }
 
-    /** How much longer the application's code is waited for. */
+    /** The remaining time to wait for application code. */
     private static final class Patience {
         private long nanos = PATIENCE_NANOS;
     }
@@ -168,7 +166,7 @@ public final class NodeThreads {
         return interrupted;
     }
 
-    /** While the process exits nothing is waited for without end: what is not finished is as after a crash. */
+    /** During process exit every wait is bounded, and unfinished work is recovered as after a crash. */
     private static boolean mayBeLeft(Thread thread) {
         boolean disk = thread instanceof NodeThread job && !job.runsApplicationCode();
         return (!disk && ApplicationCode.where(thread) != null) || isProcessExiting();
@@ -180,12 +178,12 @@ public final class NodeThreads {
             Runtime.getRuntime().addShutdownHook(hook);
             Runtime.getRuntime().removeShutdownHook(hook);
             return false;
-        } catch (IllegalStateException e) { // says the JDK then
+        } catch (IllegalStateException e) { // the JDK throws this once shutdown has begun
             return true;
         }
     }
 
-    /** Gives the storage back as soon as nobody can touch it any more. */
+    /** Releases the storage as soon as no thread can access it. */
     public void release(List<Thread> left, Runnable storage) {
         List<Thread> touching = left.stream()
                 .filter(thread -> thread instanceof NodeThread job && job.mayTouchStorage())

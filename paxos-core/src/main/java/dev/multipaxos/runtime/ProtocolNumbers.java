@@ -11,18 +11,18 @@ import dev.multipaxos.runtime.peer.NodeIdentity;
 import dev.multipaxos.wire.FoundingRecord;
 import dev.multipaxos.wire.Levels;
 
-/** The numbers that the protocol runs with, as they follow from the founding record and a node's settings. */
+/** Derives the protocol parameters from the founding record and a node's settings. */
 final class ProtocolNumbers {
 
-    /** A promise and an answer to who lags are told in parts of so many bytes. */
+    /** The size of the chunks in which promises and catch-up responses are sent. */
     static final int CHUNK_BYTES = 256 << 10;
 
-    /** What a frame holds beside its values, at most. */
+    /** The maximum size of a frame apart from its values. */
     static final int FRAME_OVERHEAD_BYTES = 4_096;
 
     private ProtocolNumbers() {}
 
-    /** {@return who decides} */
+    /** {@return the initial configuration} */
     static Configuration configuration(FoundingRecord founding) {
         return new Configuration(
                 new Quorums(founding.voters(), founding.phase1(), founding.phase2()),
@@ -33,9 +33,7 @@ final class ProtocolNumbers {
 
     /**
      * {@return the size at which a batch is closed}
-     *
-     * @param limits the node's
-     * @param frameBytes the largest frame that every member takes; this node may have been started with a larger one
+     * @param frameBytes the largest frame that every member accepts; this node may be configured with a larger one
      */
     static int batchBytes(Limits limits, int frameBytes) {
         return Math.min(limits.batchBytes(), frameBytes - FRAME_OVERHEAD_BYTES);
@@ -43,16 +41,13 @@ final class ProtocolNumbers {
 
     /**
      * Computes the parameters of a replica.
-     *
-     * @param settings what the node was told
-     * @param identity who it is
-     * @param agreed what all members can read
+     * @param agreed the levels that all members support
      */
     static Parameters parameters(NodeSettings<?, ?> settings, NodeIdentity identity, Levels agreed) {
         Limits limits = settings.limits();
         Timing timing = settings.timing();
-        // A chunk ends with the value that fills it: together they must still fit into a frame, now and when the limits
-        // were raised.
+        // A chunk ends with the value that fills it. Together they must fit into a frame, both now and after the limits
+        // are raised.
         int most = Math.min(
                 room(limits.frameBytes(), limits.valueBytes(), limits),
                 room(identity.frameBytes(agreed), identity.valueBytes(agreed), limits));

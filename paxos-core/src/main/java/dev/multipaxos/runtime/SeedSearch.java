@@ -23,8 +23,9 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * Asks at the addresses that a node was started with who is there, as long as members are missing: all of them may have moved since this node
- * ran last. Where nobody is, the next address is asked at once. Owned by the event loop.
+ * Queries the node's configured addresses for the members while some are unreachable, because all members may have
+ * moved since this node last ran. After a failed request, the next address is tried immediately. Owned by the event
+ * loop.
  */
 final class SeedSearch {
     private static final Logger LOG = NodeLog.of(SeedSearch.class);
@@ -38,8 +39,8 @@ final class SeedSearch {
     private final List<String> seeds;
     private long askedNanos;
     private int turn;
-    private int left; // of this round
-    private volatile boolean inVain; // was the last question; set by the transport
+    private int left; // addresses left in this round
+    private volatile boolean inVain; // whether the last request failed; set by the transport
 
     SeedSearch(
             NodeSettings<?, ?> settings,
@@ -55,10 +56,10 @@ final class SeedSearch {
         this.seeds = settings.joining() == null
                 ? leftBehind(settings, contacts)
                 : settings.joining().seeds();
-        this.askedNanos = nowNanos - ASK_NANOS; // at once
+        this.askedNanos = nowNanos - ASK_NANOS; // the first request is due immediately
     }
 
-    /** {@return where a node that was started as a founder was told to find members that were elsewhere when it ran last} */
+    /** {@return the configured addresses of initial members that were at another address when this node last ran} */
     private static List<String> leftBehind(NodeSettings<?, ?> settings, List<Contact> contacts) {
         Set<String> known = contacts.stream()
                 .map(contact -> Address.plain(contact.address()))
@@ -69,7 +70,7 @@ final class SeedSearch {
                 .toList();
     }
 
-    /** Asks the next one, if it is time and somebody is missing. */
+    /** Queries the next address if a request is due and a member is unreachable. */
     void sweep(boolean isMissing, long nowNanos) {
         boolean begins = nowNanos - askedNanos >= ASK_NANOS;
         if (seeds.isEmpty() || !isMissing || !(begins || (inVain && left > 0))) {

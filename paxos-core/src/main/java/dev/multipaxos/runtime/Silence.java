@@ -3,8 +3,8 @@ package dev.multipaxos.runtime;
 import dev.multipaxos.runtime.loop.NodeSettings;
 
 /**
- * Notices that nobody speaks to this node though others are connected. They may have a reason: it was removed while it could not be reached. Who
- * dials them is told, so they are dialled anew. Owned by the event loop.
+ * Reconnects when this node receives no messages although peers are connected. It may have been removed while it was
+ * unreachable, which peers report when it connects to them. Owned by the event loop.
  */
 final class Silence {
 
@@ -24,12 +24,12 @@ final class Silence {
         this.heardNanos = clock.nowNanos();
     }
 
-    /** Another node has said something. */
+    /** Records that a peer has sent a message. */
     void ends() {
         heardNanos = clock.nowNanos();
     }
 
-    /** Does something about it, if it is time. */
+    /** Reconnects to all connected peers if the timeout has elapsed. */
     void sweep() {
         if (leadership.isLeading() || parts.connected().get().isEmpty()) {
             ends();

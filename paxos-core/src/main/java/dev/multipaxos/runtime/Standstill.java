@@ -3,13 +3,13 @@ package dev.multipaxos.runtime;
 import java.time.Duration;
 
 /**
- * For how long the state machine has finished no command though some wait for it. Owned by the event loop, which looks
- * now and then.
+ * Measures how long the state machine has completed no command while commands are waiting. Owned by the event loop,
+ * which polls it periodically.
  */
 final class Standstill {
 
     private long executed;
-    private volatile long sinceNanos; // 0: nothing waits, or it goes on
+    private volatile long sinceNanos; // 0 if the state machine is idle or making progress
 
     void look(long executedUpTo, long chosenUpTo, long nowNanos) {
         if (executedUpTo != executed || executedUpTo >= chosenUpTo) {
@@ -20,7 +20,7 @@ final class Standstill {
         }
     }
 
-    /** {@return so long; zero if it goes on. Any thread} */
+    /** {@return the duration of the stall, or zero if there is none} Any thread may call this. */
     Duration lasts(long nowNanos) {
         long since = sinceNanos;
         return since == 0 ? Duration.ZERO : Duration.ofNanos(Math.max(0, nowNanos - since));

@@ -14,8 +14,8 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * Sets the state machine to the newest snapshot that can be had, unless its own store is further. For one start, before
- * the replay.
+ * Restores the state machine from the newest usable snapshot, unless its own store is more recent. Used for one start,
+ * before the replay.
  */
 final class StateRestorer {
     private static final Logger LOG = NodeLog.of(StateRestorer.class);
@@ -27,12 +27,11 @@ final class StateRestorer {
     private final SnapshotRestorer reader;
 
     /**
-     * Begins.
-     *
-     * @param settings the node's; its storage is open
-     * @param founding what the storage was founded with
-     * @param execution is set to a snapshot
-     * @param trimmedUpTo the slot up to which the log alone does not say any more what was
+     * Creates a restorer.
+     * @param settings the node's settings, with an open storage
+     * @param founding the storage's bootstrap configuration
+     * @param execution the state to restore
+     * @param trimmedUpTo the slot up to which the log alone cannot rebuild the state
      */
     StateRestorer(NodeSettings<?, ?> settings, FoundingRecord founding, Execution<?, ?> execution, long trimmedUpTo) {
         this.settings = settings;
@@ -43,17 +42,16 @@ final class StateRestorer {
     }
 
     /**
-     * Does it.
-     *
+     * Restores the state machine.
      * @param opened the result of opening the state machine's own store; 0 if it has none
-     * @return where the state machine is then
-     * @throws StorageException if neither a snapshot nor the log nor another member has all that it needs
+     * @return the resulting position of the state machine
+     * @throws StorageException if no snapshot, log or other member can supply the required state
      */
     StateAtStart restore(long opened) throws StorageException {
         long held = Math.max(0, opened);
         try {
             if (execution.isDurable() && held >= trimmedUpTo) {
-                return new StateAtStart(held, Snapshots.View.NONE); // its snapshots are for members
+                return new StateAtStart(held, Snapshots.View.NONE); // its snapshots are only for other members
             }
             Snapshots.View tried = tryOut(held);
             if (tried != null) {
@@ -63,7 +61,7 @@ final class StateRestorer {
             if (restored != null) {
                 checkAllWasRead(restored.slot());
                 if (restored.slot() < trimmedUpTo) {
-                    // The last life got it while it was rebuilding, and ended before that was done.
+                    // The previous run received the snapshot while rebuilding, and stopped before it finished.
                     LOG.warn(
                             "node {}: its snapshot ends at slot {}, and its log begins behind slot {}; it gets what is between from the other members",
                             settings.node(),
@@ -72,7 +70,7 @@ final class StateRestorer {
                 }
                 return new StateAtStart(restored.slot(), restored);
             }
-        } catch (UncheckedIOException e) { // half of it is in the state machine
+        } catch (UncheckedIOException e) { // the state machine is partly restored
             throw new StorageException(
                     StorageException.Code.IO_FAILED, "node " + settings.node() + ": " + e.getMessage(), e);
         } catch (StorageException e) {
@@ -109,10 +107,10 @@ final class StateRestorer {
     }
 
     /**
-     * Sets the state machine to the snapshot on trial, if there is one. It counts if all of it was read; if not, {@link
-     * Snapshots} sees what becomes of it.
-     *
-     * @return which; null if there is none that can be used: the one before and the log have everything
+     * Restores the unverified snapshot, if there is one. It is promoted if the state machine reads all of it; otherwise
+     * {@link Snapshots} decides what to do with it.
+     * @return the snapshot; null if none is usable, in which case the previous snapshot and the log hold the whole
+     *     state
      */
     private Snapshots.@Nullable View tryOut(long held) throws StorageException {
         int group = settings.group();
@@ -135,11 +133,10 @@ final class StateRestorer {
     }
 
     /**
-     * Sets the state machine to the newest snapshot that is whole, if one goes beyond what it holds.
-     *
-     * @return which; null if none does
-     * @throws StorageException {@code DAMAGED} if one would, and none of them is whole; {@code IO_FAILED} if the newest
-     *     cannot be read
+     * Restores the newest intact snapshot that is ahead of the state machine.
+     * @return the snapshot; null if none is ahead
+     * @throws StorageException {@code DAMAGED} if some are ahead but none of them is intact; {@code IO_FAILED} if the
+     *     newest cannot be read
      */
     private Snapshots.@Nullable View restoreNewest(long held) throws StorageException {
         SnapshotStore.Id id = store.latest(settings.group());
@@ -162,9 +159,10 @@ final class StateRestorer {
     }
 
     /**
-     * Alone, a node has nobody who has what is in a snapshot that could not be read: the next start may read it.
-     *
-     * @throws StorageException {@code IO_FAILED} if there is one, and what was restored does not reach the log
+     * The only member cannot fetch the contents of an unreadable snapshot from a peer, but its next start may be able
+     * to read it.
+     * @throws StorageException {@code IO_FAILED} if there is such a snapshot, and the restored state does not reach the
+     *     log
      */
     private void checkAllWasRead(long restored) throws StorageException {
         boolean alone = execution.members().now().isOnly(settings.node());
@@ -181,7 +179,7 @@ final class StateRestorer {
         }
     }
 
-    /** {@return whether a snapshot is damaged, or cannot be read now; then this node has others to ask} */
+    /** {@return whether a snapshot is corrupt or currently unreadable, so that the node must use another source} */
     private static boolean isOfNoUse(StorageException e) {
         return e.code() == StorageException.Code.DAMAGED || isUnread(e);
     }

@@ -17,14 +17,12 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * A node without threads, for simulations: everything that a node does, its owner deciding when each of its jobs goes on. What
- * runs is what {@link NodeRuntime} runs, but for the waiting. A crash is to forget the node. Whatever a step throws has stopped
- * it for good.
- *
+ * A node without threads, for simulations. Its owner decides when each job runs. It runs the same code as {@link
+ * NodeRuntime}, except that it never blocks. To simulate a crash, discard the node. An exception from any step stops
+ * the node permanently.
  * <p>Not thread-safe.
- *
- * @param <C> commands
- * @param <R> their answers
+ * @param <C> the command type
+ * @param <R> the result type
  */
 public final class SteppedNode<C, R> {
 
@@ -37,14 +35,9 @@ public final class SteppedNode<C, R> {
     }
 
     /**
-     * Opens the storage, executes what it holds, and starts the transport.
-     *
-     * @param settings what the node was told
-     * @param wiring how its parts are connected
-     * @param <C> commands
-     * @param <R> their answers
-     * @return the node; it does nothing until it is stepped
-     * @throws StorageException if the storage cannot be had or read
+     * Opens the storage, replays its contents, and starts the transport.
+     * @return the node, which does nothing until it is stepped
+     * @throws StorageException if the storage cannot be opened or read
      * @throws IOException if the transport cannot start
      */
     public static <C, R> SteppedNode<C, R> start(NodeSettings<C, R> settings, Wiring wiring)
@@ -56,77 +49,49 @@ public final class SteppedNode<C, R> {
 
     // ---- calls
 
-    /**
-     * As {@link dev.multipaxos.PaxosNode#propose(Object, Duration)}.
-     *
-     * @param command the command
-     * @param deadline how long the caller waits
-     * @return its answer
-     */
+    /** Proposes a command, like {@link dev.multipaxos.PaxosNode#propose(Object, Duration)}. */
     public CompletableFuture<R> propose(C command, Duration deadline) {
         return runtime.propose(command, deadline);
     }
 
     /**
-     * As {@link dev.multipaxos.StateReader#readAt}, without the state machine.
-     *
-     * @param freshness how fresh
-     * @param query what to read
-     * @param deadline how long the caller waits
-     * @param <T> what it finds
-     * @return what it found
+     * Runs a read, like {@link dev.multipaxos.StateReader#readAt}, but does not pass the state machine to the query.
      */
     public <T> CompletableFuture<T> readAt(
             Freshness freshness, Function<StateMachine.Context, T> query, Duration deadline) {
         return runtime.read(freshness, query, deadline);
     }
 
-    /**
-     * As {@link dev.multipaxos.PaxosNode#read(Consistency, Supplier, Duration)}.
-     *
-     * @param consistency how fresh
-     * @param query what to read
-     * @param deadline how long the caller waits
-     * @param <T> what it finds
-     * @return what it found
-     */
+    /** Runs a read, like {@link dev.multipaxos.PaxosNode#read(Consistency, Supplier, Duration)}. */
     public <T> CompletableFuture<T> read(Consistency consistency, Supplier<T> query, Duration deadline) {
         return runtime.read(Freshness.of(consistency), at -> query.get(), deadline);
     }
 
     /**
-     * As {@link dev.multipaxos.PaxosNode#snapshot}.
-     *
-     * @return its slot
+     * Takes a snapshot, like {@link dev.multipaxos.PaxosNode#snapshot}.
+     * @return the slot of the snapshot
      */
     public CompletableFuture<Long> snapshot() {
         return runtime.snapshot();
     }
 
     /**
-     * As {@link dev.multipaxos.PaxosNode#transferLeadership(int)}.
-     *
-     * @param to who shall lead; 0: whoever is furthest
-     * @param deadline how long the caller waits
-     * @return who leads then
+     * Transfers leadership, like {@link dev.multipaxos.PaxosNode#transferLeadership(int)}.
+     * @param to the target, or 0 for the most up-to-date member
+     * @return the id of the new leader
      */
     public CompletableFuture<Integer> transferLeadership(int to, Duration deadline) {
         return runtime.transferLeadership(to, deadline);
     }
 
-    /**
-     * As {@link dev.multipaxos.PaxosNode#members}.
-     *
-     * @param request what is wanted
-     * @return the change
-     */
+    /** Requests a membership change, like {@link dev.multipaxos.PaxosNode#members}. */
     public MembershipChange changeMembers(Members.Request request) {
         return runtime.changeMembers(request);
     }
 
     // ---- the loop
 
-    /** {@return whether something has arrived for a turn of the loop} */
+    /** {@return whether events are waiting for a turn of the loop} */
     public boolean hasMail() {
         return parts.mailbox().hasMail();
     }
@@ -136,7 +101,7 @@ public final class SteppedNode<C, R> {
         return parts.loop().nextTickNanos();
     }
 
-    /** A turn of the loop. */
+    /** Runs one turn of the loop. */
     public void turn() {
         parts.loop().turn();
     }
@@ -158,31 +123,28 @@ public final class SteppedNode<C, R> {
     }
 
     /**
-     * Makes what was written durable, if anybody waits for it.
-     *
-     * @throws StorageException if it cannot be
+     * Syncs the written records, if any operation is waiting for that.
+     * @throws StorageException if the sync fails
      */
     public void sync() throws StorageException {
         parts.storage().sync();
     }
 
     /**
-     * Tells the storage that nothing comes; now and then again, that it may find room.
-     *
-     * @throws StorageException if it fails
+     * Notifies the storage that no writes are pending. Repeat the call periodically, so that it can detect freed space.
+     * @throws StorageException if the storage fails
      */
     public void idle() throws StorageException {
         parts.storage().idle();
     }
 
-    /** {@return whether a member's question waits for values that are no longer in memory} */
+    /** {@return whether a member's catch-up request waits for values that are no longer in memory} */
     public boolean hasQuestions() {
         return parts.reader().hasWork();
     }
 
     /**
-     * Answers one of these questions.
-     *
+     * Serves one catch-up request from the journal.
      * @throws StorageException if the journal cannot be read
      */
     public void answerQuestion() throws StorageException {
@@ -194,17 +156,17 @@ public final class SteppedNode<C, R> {
         return parts.snapshotJob().hasWork();
     }
 
-    /** Writes it to the store of snapshots. */
+    /** Writes the captured state to the snapshot store. */
     public void writeSnapshot() {
         parts.snapshotJob().writeNext();
     }
 
-    /** {@return whether a snapshot on its way from or to another member can go on} */
+    /** {@return whether a snapshot transfer to or from another member can make progress} */
     public boolean hasTransfers() {
         return parts.transfers().hasWork();
     }
 
-    /** Lets it go on. */
+    /** Advances the snapshot transfers. */
     public void transfer() {
         parts.transfers().work();
     }
@@ -217,18 +179,17 @@ public final class SteppedNode<C, R> {
     }
 
     /**
-     * Executes some of what waits.
-     *
-     * @param most so many slots and reads, and no more
+     * Executes waiting slots and reads.
+     * @param most the maximum number of slots and reads
      */
     public void execute(int most) {
         parts.check().workOff();
         parts.apply().work(most);
     }
 
-    // ---- the whole
+    // ---- the node
 
-    /** {@return the protocol, to look at} */
+    /** {@return the protocol state, for inspection only} */
     public Replica replica() {
         return parts.driver().replica();
     }
@@ -238,35 +199,34 @@ public final class SteppedNode<C, R> {
         return parts.driver().parked() > 0;
     }
 
-    /** {@return whether its storage may vote: at the first start of a cluster the other founders must know it} */
+    /** {@return whether the storage may vote} During bootstrap, the other initial members must confirm it first. */
     public boolean isConfirmed() {
         return parts.loop().isConfirmed();
     }
 
-    /** {@return whether it would answer a read now without asking anybody} */
+    /** {@return whether the node would serve a read now without contacting other members} */
     public boolean holdsLease() {
         return parts.loop().holdsLease();
     }
 
-    /** {@return what its cluster was founded with, encoded} */
+    /** {@return the encoded bootstrap configuration of the cluster} */
     public Bytes foundingRecord() {
         return parts.identity().foundingBytes();
     }
 
-    /** {@return which storage it has opened} */
+    /** {@return the id of the open storage} */
     public long storageId() {
         return parts.identity().storageId();
     }
 
-    /** {@return how often its storage was opened} */
+    /** {@return the number of times that the storage was opened} */
     public long bootCount() {
         return parts.identity().bootCount();
     }
 
     /**
-     * Stops the node in good order: every call ends, what it was to write is written, and the ports are closed.
-     *
-     * @throws StorageException if it cannot be written
+     * Stops the node gracefully: ends all calls, writes the pending records, and closes storage and transport.
+     * @throws StorageException if the records cannot be written
      */
     public void close() throws StorageException {
         runtime.closeWithoutThreads();
