@@ -39,8 +39,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.slf4j.Logger;
 
 /**
- * How a node comes to know what it knew: the state machine is set to a snapshot, what the journal says behind it is
- * executed, and the rest of the journal is remembered. For one start, on the thread that starts the node.
+ * Recovers a node's state from its storage: restores a snapshot, executes the chosen slots after it, and keeps the rest
+ * of the journal as the acceptor's state. Used for one start, on the starting thread.
  */
 final class StorageStart {
     private static final Logger LOG = NodeLog.of(StorageStart.class);
@@ -55,13 +55,12 @@ final class StorageStart {
     private boolean importPending; // the store holds existing data, and has yet to store slot 1
 
     /**
-     * Begins.
-     *
-     * @param settings the node's; its storage is open
-     * @param founded what the storage was founded with
-     * @param execution is set to a snapshot
-     * @param slots executes what lies behind it
-     * @param executed is set as soon as the state machine may hold something
+     * Creates the recovery.
+     * @param settings the node's settings, with an open storage
+     * @param founded the storage's bootstrap configuration
+     * @param execution the state to restore from a snapshot
+     * @param slots executes the slots after the snapshot
+     * @param executed set as soon as the state machine may have been modified
      */
     StorageStart(
             NodeSettings<?, ?> settings,
@@ -79,13 +78,10 @@ final class StorageStart {
     }
 
     /**
-     * Executes what the storage holds.
-     *
-     * @param opened who the storage is
-     * @param time the clocks
-     * @return what was found
-     * @throws StorageException if the storage cannot be read, or has voted in a cluster that was founded otherwise;
-     *     then nothing was executed
+     * Runs the recovery.
+     * @param opened the identity of the storage
+     * @throws StorageException if the storage cannot be read, or has voted in a cluster with another bootstrap
+     *     configuration; in that case nothing was executed
      */
     Recovered recover(DurableStorage.Identity opened, TimeSource time) throws StorageException {
         long begun = System.nanoTime();
@@ -172,8 +168,8 @@ final class StorageStart {
     }
 
     /**
-     * Until it votes, a founder whose past was restored holds exactly that: no less, and nothing of the old cluster
-     * beyond it.
+     * Checks that a restored initial member that has not voted yet holds exactly the restored history: no less, and no
+     * later slot of the old cluster.
      */
     private void checkRestored(FoundingRecord.Origin origin, long begun, long executed) throws StorageException {
         if (begun > origin.slot()) {
@@ -193,7 +189,9 @@ final class StorageStart {
         }
     }
 
-    /** Before anything of the application's is touched: its own store may be of a later version, too. */
+    /**
+     * Runs before any application state is accessed, because the state machine's store may also be of a later version.
+     */
     private void checkRequired() throws StorageException {
         Bytes required = storage.required();
         try {
@@ -221,7 +219,7 @@ final class StorageStart {
         }
     }
 
-    /** Somebody has said that the other members were none. */
+    /** Clears the recorded refusal, because the operator has overridden it. */
     private void forgetRefusal() throws StorageException {
         try {
             Requirement requirement = Requirement.decode(storage.required());
@@ -254,7 +252,7 @@ final class StorageStart {
     private StateAtStart restore(long stored, long trimmedUpTo) throws StorageException {
         StateAtStart begin = new StateRestorer(settings, founded.record(), execution, trimmedUpTo).restore(stored);
         executed.set(begin.slot() > 0);
-        Thread.interrupted(); // the application may have left it set, and it would close the files
+        Thread.interrupted(); // an interrupt left by the application would close the file channels
         return begin;
     }
 
@@ -262,11 +260,11 @@ final class StorageStart {
         executed.setPlain(true);
         finishImport();
         slots.execute(slot, value, Outcomes.NONE);
-        Thread.interrupted(); // a command may have left it set
+        Thread.interrupted(); // a command may have left the interrupt flag set
     }
 
     /**
-     * Records that the store stands for slot 1, as a snapshot would. No journal has a value for that slot, so no node can
+     * Records that the store covers slot 1, as a snapshot would. No journal has a value for that slot, so no node can
      * rebuild its state from the log alone and miss the data.
      */
     private void recordImport(Standing standing) throws StorageException {
@@ -301,7 +299,7 @@ final class StorageStart {
         return point;
     }
 
-    /** What it has voted for may be chosen by now, though this node has not heard of it. */
+    /** Checks the levels that accepted values require, because they may have been chosen without this node knowing. */
     private void checkVotes(Durable durable) {
         for (Message.Entry entry : durable.entries()) {
             Levels raised = Raising.raisedBy(entry.value());
@@ -312,8 +310,9 @@ final class StorageStart {
     }
 
     /**
-     * Founds anew, on a storage that has never voted (decision 32). What it knows of others it keeps, under the cluster
-     * in which it met them: if the correction is taken back, it must not believe their twins.
+     * Replaces the bootstrap configuration of a storage that has never voted (decision 32). Pinned peers are kept under
+     * the cluster in which they were met, so that the node still rejects their duplicates if the correction is
+     * reverted.
      */
     private void foundAnew(Founding corrected, Standing standing) throws StorageException {
         for (Pinned peer : List.copyOf(standing.pinned())) {
@@ -331,7 +330,7 @@ final class StorageStart {
                 Founding.differences(founded.record(), "at the founding", corrected.record(), "now"));
     }
 
-    /** What a disk has lost comes from others; where there are none, it is lost. */
+    /** Lost data can only be fetched from other members, so the start fails if there are none. */
     private void checkRepairable(Durable durable) throws StorageException {
         boolean isWhole = !durable.isRebuilding() && durable.unknown().isEmpty();
         if (isWhole) {
@@ -364,13 +363,14 @@ final class StorageStart {
     }
 
     /**
-     * The snapshot, or the state machine's own store, may be further than the journal: a member's snapshot was durable,
-     * but not yet that it is installed; or a choice was executed, but is not in the journal, which still says what this
-     * node had voted for instead. That must not be taken for what is chosen, now or later.
+     * Records the initial slot as installed if the snapshot or the state machine's own store is ahead of the journal.
+     * That happens if a member's snapshot became durable before the record of its installation, or if a chosen value
+     * was executed while the journal still holds this node's vote for another value. Such a vote must never be mistaken
+     * for the chosen value.
      */
     private void vouchFor(long slot, Standing standing) throws StorageException {
         if (standing.vouchesFor(slot) || (isAlone() && execution.members().now().version() == 0)) {
-            return; // always alone, a node has voted for nothing but what is chosen
+            return; // a node that was always the only member has voted only for chosen values
         }
         recordInstalled(slot, standing); // becomes durable with the next sync
     }
@@ -385,7 +385,7 @@ final class StorageStart {
         return execution.members().now().isOnly(settings.node());
     }
 
-    /** No two lives of a storage, or of copies of it, begin at one moment of both clocks. */
+    /** Derives an incarnation id. No two runs of a storage or its copies start at the same reading of both clocks. */
     private static long lifeId(TimeSource time) {
         return new SplittableRandom(time.currentTimeMillis() * 1_000_003 ^ time.nanoTime()).nextLong() | 1;
     }

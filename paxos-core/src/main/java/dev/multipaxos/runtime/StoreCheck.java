@@ -88,7 +88,7 @@ final class StoreCheck {
         try {
             return snapshots.latest(settings.group()) != null || snapshots.onTrial(settings.group()) != null;
         } catch (StorageException e) {
-            return true; // it is damaged, which is reported when it is needed
+            return true; // the snapshot is corrupt, which is reported when it is needed
         }
     }
 

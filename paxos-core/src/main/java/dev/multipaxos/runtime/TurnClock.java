@@ -2,7 +2,7 @@ package dev.multipaxos.runtime;
 
 import dev.multipaxos.runtime.loop.TimeSource;
 
-/** The time of the present turn: all that happens in it happens at once. Owned by the event loop. */
+/** Holds the time of the current turn, which all events of the turn share. Owned by the event loop. */
 final class TurnClock {
 
     private final TimeSource time;
@@ -13,7 +13,7 @@ final class TurnClock {
         begin();
     }
 
-    /** A turn begins. */
+    /** Reads the clock at the start of a turn. */
     void begin() {
         nowNanos = time.nanoTime();
     }

@@ -10,17 +10,17 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Knows which state machines of this process were given to a node. A start executes the journal, so one that holds what
- * an earlier start has executed would have it twice; but one with a store of its own says how far it is, and is refused
- * only while a node runs with it. Keeps none of them in memory. Thread-safe.
+ * Rejects the reuse of a state machine instance within this process. A start replays the journal, so an instance that
+ * an earlier start has used would apply commands twice. A state machine with its own store reports its position, and is
+ * rejected only while a running node uses it. Instances are referenced weakly. Thread-safe.
  */
 final class UsedMachines {
 
-    /** One that was given to a start. */
+    /** The use of a state machine by one start. */
     static final class Use {
         private final WeakReference<StateMachine<?, ?>> machine;
         private final int node;
-        private boolean ended; // without having left anything in the state machine; guarded by USES
+        private boolean ended; // the start failed and the state machine is reusable; guarded by USES
         private @Nullable WeakReference<NodeRuntime<?, ?>> runtime; // guarded by USES
 
         private Use(StateMachine<?, ?> machine, int node) {
@@ -72,12 +72,9 @@ final class UsedMachines {
     private UsedMachines() {}
 
     /**
-     * Gives a state machine to a start.
-     *
-     * @param machine the state machine
-     * @param node the node that starts
-     * @return is to be told how that ends
-     * @throws PaxosException.InvalidConfiguration if another start has it or has used it
+     * Registers the use of a state machine by a start.
+     * @return the registration, which must be notified of the outcome of the start
+     * @throws PaxosException.InvalidConfiguration if another start is using or has used the state machine
      */
     static Use use(StateMachine<?, ?> machine, int node) {
         synchronized (USES) {

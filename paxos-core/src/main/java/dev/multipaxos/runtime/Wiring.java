@@ -10,12 +10,12 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How the parts of a node are connected: directly, in every process. The simulator puts itself between them, to see what passes,
- * and runs with numbers that no cluster would want.
+ * Connects the components of a node. In production they are connected directly. The simulator intercepts the
+ * connections to observe them, and substitutes extreme parameters.
  */
 public interface Wiring {
 
-    /** Every part works with the next one itself. */
+    /** Connects all components directly. */
     Wiring DIRECT = new Wiring() {};
 
     /** {@return the clocks} */
@@ -23,7 +23,7 @@ public interface Wiring {
         return TimeSource.SYSTEM;
     }
 
-    /** {@return the clock by which snapshots are carried: its seconds are those of the rate, and of all that is waited for} */
+    /** {@return the clock for the rate limit and the timeouts of snapshot transfers} */
     default TimeSource transferTime() {
         return time();
     }
@@ -33,83 +33,61 @@ public interface Wiring {
         return SessionRules.STANDARD;
     }
 
-    /** {@return how long the intervals are after which members compare their copies, in log time; 0: they do not} */
+    /** {@return the interval at which members compare their digests, in log time; 0 disables the comparison} */
     default long intervalMillis() {
         return 10_000;
     }
 
     /**
-     * The numbers that the protocol runs with.
-     *
-     * @param computed what follows from the node's settings
-     * @return what is used
+     * Returns the protocol parameters to use.
+     * @param computed the parameters derived from the node's settings
      */
     default Parameters parameters(Parameters computed) {
         return computed;
     }
 
     /**
-     * Who decides.
-     *
-     * @param founded what the founding record says
-     * @return what is used
+     * Returns the initial configuration to use.
+     * @param founded the configuration in the founding record
      */
     default Configuration configuration(Configuration founded) {
         return founded;
     }
 
     /**
-     * Stands between the driver and the journal.
-     *
-     * @param journal writes
-     * @param durable tells the driver how many records are durable
-     * @return what the driver writes to
+     * Wraps the journal that the driver writes to.
+     * @param durable reports the number of durable records to the driver
      */
     default Driver.Journal journal(Driver.Journal journal, LongConsumer durable) {
         return journal;
     }
 
-    /**
-     * Stands between the driver and the transport.
-     *
-     * @param network sends
-     * @return what the driver sends to
-     */
+    /** Wraps the network that the driver sends to. */
     default Driver.Network network(Driver.Network network) {
         return network;
     }
 
-    /**
-     * Stands between the driver and the state machine's side.
-     *
-     * @param application takes what is chosen
-     * @return what the driver hands it to
-     */
+    /** Wraps the receiver of the driver's chosen values. */
     default Driver.Application application(Driver.Application application) {
         return application;
     }
 
-    /**
-     * Stands between whoever has chosen slots to be executed, a replay or the applier, and their execution.
-     *
-     * @param execution executes
-     * @return what is asked to
-     */
+    /** Wraps the execution of chosen slots, for both the replay and the applier. */
     default SlotExecution execution(SlotExecution execution) {
         return execution;
     }
 
     /**
-     * Tells the storage of a founder which the leader has not heard since it started.
-     *
-     * @param node the founder
-     * @return the storage that it has written into the log, which it could do only once it was confirmed; else 0
+     * Returns the storage id of an initial member that the leader has not heard from since it started.
+     * @param node the initial member
+     * @return the storage id that the member wrote into the log, which it can do only after it is confirmed; otherwise
+     *     0
      */
     default long announcedStorage(int node) {
         return 0;
     }
 
-    /** {@return what the node shares with the other groups of its host; null if it is alone in its process} */
+    /** {@return the resources shared with the other groups of the host; null for a standalone node} */
     default @Nullable Hosting hosting() {
         return null;
     }

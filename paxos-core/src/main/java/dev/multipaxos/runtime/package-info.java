@@ -1,18 +1,16 @@
 /**
- * A node around the protocol: its threads, what waits between them, and how it starts and ends; internal.
- *
- * <p>To read it, begin with {@link dev.multipaxos.runtime.EventLoop}, which is one turn of a node, then {@link
- * dev.multipaxos.runtime.NodeStart} and {@link dev.multipaxos.runtime.NodeAssembly}, which put one together. The rooms, each of which
- * knows only those above it in this list:
- *
+ * The node that runs the protocol: its threads, the queues between them, startup and shutdown. Internal.
+ * <p>Start reading at {@link dev.multipaxos.runtime.EventLoop}, which implements one turn of a node. Then read {@link
+ * dev.multipaxos.runtime.NodeStart} and {@link dev.multipaxos.runtime.NodeAssembly}, which assemble a node. Each
+ * subpackage depends only on those listed before it:
  * <ul>
- *   <li>{@code session}: which commands were executed already, and their answers;
- *   <li>{@code loop}: the mailbox, the turn's driver, clocks, and the threads;
- *   <li>{@code execution}: the state machine, and the thread that runs it;
- *   <li>{@code journal}: writes and reads the log on the disk;
- *   <li>{@code peer}: who this node is, who may speak to it, and what leaves it;
- *   <li>{@code calls}: what the application, clients and members ask for;
- *   <li>{@code snapshot}: when the journal may go, and how snapshots get from member to member.
+ * <li>{@code session}: the commands that were already executed, and their results;
+ * <li>{@code loop}: the mailbox, the driver of a turn, clocks and threads;
+ * <li>{@code execution}: the state machine, and the thread that runs it;
+ * <li>{@code journal}: writes and reads the log on disk;
+ * <li>{@code peer}: the node's identity, admission of peers, and outgoing messages;
+ * <li>{@code calls}: requests from the application, clients and members;
+ * <li>{@code snapshot}: journal truncation, and snapshot transfer between members.
  * </ul>
  */
 @NullMarked

@@ -1,38 +1,38 @@
 package dev.multipaxos.runtime.calls;
 
-/** What the event loop hears of calls. Its thread. */
+/** The events that calls deliver to the event loop. All methods run on the loop's thread. */
 public interface CallEvents {
 
-    /** The application proposes a command. */
+    /** Handles a command that the application proposes. */
     void onPropose(ProposeCall<?> call);
 
-    /** The application reads. */
+    /** Handles a read by the application. */
     void onRead(ReadCall<?> call);
 
-    /** The application wants to be told what changes. */
+    /** Registers the application's watch for changes. */
     void onWatch(WatchCall<?> watch);
 
-    /** The application wants a snapshot. */
+    /** Handles the application's request for a snapshot. */
     void onSnapshotWanted(SnapshotCall call);
 
-    /** The application wants other members. */
+    /** Handles the application's request for a membership change. */
     void onMembersWanted(ChangeCall call);
 
-    /** The application wants another member to lead. */
+    /** Handles the application's request for a leadership transfer. */
     void onHandOver(HandOverCall call);
 
-    /** The application wants to see the last slots. */
+    /** Handles the application's request to inspect the last slots. */
     void onSlotsWanted(SlotsCall call);
 
-    /** {@return the calls whose session was opened, or lost} */
+    /** {@return the pending proposals, to be notified when their session is opened or lost} */
     PendingProposals proposals();
 
-    /** Commands were looked at. */
+    /** Handles commands whose validation has finished. */
     void onChecked(CommandCheck.Checked commands);
 
-    /** There is a frame for a client. */
+    /** Sends a frame to a client. */
     void onClientReply(ClientOutcomes.ClientReply reply);
 
-    /** A client's answers found no room. */
+    /** Disconnects a client whose responses exceeded the buffer limit. */
     void onClientLost(ClientOutcomes.ClientLost client);
 }

@@ -6,8 +6,7 @@ import dev.multipaxos.wire.ClientMessage.Status;
 import dev.multipaxos.wire.CommandReader;
 
 /**
- * Tells those who wait what became of their commands: this node's application, else a client of it.
- *
+ * Delivers the result of a command to the local application if it proposed the command, otherwise to a client.
  * @param proposals the application's calls
  * @param clients the clients' commands
  */

@@ -10,7 +10,7 @@ import dev.multipaxos.wire.Wish;
 import dev.multipaxos.wire.WishProgress;
 import java.util.Set;
 
-/** The application wants other members. What becomes of that this node reads in its own log. */
+/** The application's request for a membership change. This node reads the outcome from its own log. */
 public final class ChangeCall extends Call<Set<Integer>> implements MembershipChange {
 
     private final Members.Request request;
@@ -18,9 +18,10 @@ public final class ChangeCall extends Call<Set<Integer>> implements MembershipCh
     private volatile MembershipChange.Progress progress =
             new MembershipChange.Progress(Stage.WAITING, 0, 0, "no leader has answered yet");
     private volatile boolean cancelled;
-    private long base = -1; // the version of the members when the loop first saw it; the loop's, as what follows
+    // The membership version when the loop first saw the call. The loop owns this and the following fields.
+    private long base = -1;
     private final AskedLeaders leaders;
-    private boolean proposed; // a leader has said so, or the log
+    private boolean proposed; // according to a leader or the log
 
     public ChangeCall(Room room, Members.Request request, long id, long deadlineNanos) {
         super(room, 0, deadlineNanos);
@@ -50,10 +51,9 @@ public final class ChangeCall extends Call<Set<Integer>> implements MembershipCh
     }
 
     /**
-     * Says what a leader is asked.
-     *
-     * @param register what the log says of the members
-     * @param leader who it is
+     * Builds the request for a leader.
+     * @param register the current membership state
+     * @param leader the leader's id
      */
     public Wish wish(Register register, int leader) {
         if (base < 0) {
@@ -72,10 +72,9 @@ public final class ChangeCall extends Call<Set<Integer>> implements MembershipCh
     }
 
     /**
-     * Looks into the log.
-     *
-     * @param register what it says of the members
-     * @param governed whether the last change governs by now
+     * Updates the progress from the log.
+     * @param register the current membership state
+     * @param governed whether the last change is in effect
      */
     public void read(Register register, boolean governed) {
         long slot = register.slotOf(id);
@@ -91,14 +90,14 @@ public final class ChangeCall extends Call<Set<Integer>> implements MembershipCh
         }
     }
 
-    /** There is nobody to ask because of this node. */
+    /** Records that the request cannot be sent because of the given node. */
     public void waits(int node, String why) {
         if (progress.stage() == Stage.WAITING) {
             progress = new MembershipChange.Progress(Stage.WAITING, node, 0, why);
         }
     }
 
-    /** A leader says how far it is. */
+    /** Handles a leader's progress report. */
     public void heard(int leader, WishProgress said) {
         if (said.refused()) {
             leaders.refused(leader);
@@ -112,10 +111,8 @@ public final class ChangeCall extends Call<Set<Integer>> implements MembershipCh
     }
 
     /**
-     * Takes it back where it is not in the log and not wanted any more, or nearly too late. The leader has to confirm that, or it could still
-     * happen.
-     *
-     * @param nowNanos the time
+     * Withdraws the request if it is not in the log and was cancelled or is close to its deadline. The leader must
+     * confirm the withdrawal, or else the change could still take effect.
      */
     public void withdrawIfDue(long nowNanos) {
         if (!proposed

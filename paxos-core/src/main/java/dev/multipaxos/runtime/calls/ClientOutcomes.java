@@ -18,17 +18,16 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends clients what became of their commands: everything since the last flush in one frame for each connection. A session is
- * watched from its first command on; a result that nobody waits for any more does no harm.
- *
+ * Sends command results to clients, with all results since the last flush in one frame per connection. A session is
+ * watched from its first command on. A result that no client awaits is harmless.
  * <p>Owned by the apply thread.
  */
 public final class ClientOutcomes {
 
-    /** What a result takes in a frame beside its payload, at most. */
+    /** The maximum size of a result in a frame, apart from its payload. */
     static final int RESULT_OVERHEAD_BYTES = 64;
 
-    /** Writers are kept for so many connections that are answered at once. */
+    /** The maximum number of idle writers that are kept for reuse. */
     private static final int SPARES_MAX = 64;
 
     private final int gatheredBytesMax;
@@ -39,10 +38,10 @@ public final class ClientOutcomes {
     private final List<Connection> unflushed = new ArrayList<>();
     private final ArrayDeque<ResultsWriter> spares = new ArrayDeque<>();
 
-    private long slot; // that is executed
+    private long slot; // the slot being executed
     private volatile long answeredUpTo;
 
-    // Commands of one session come in runs: the last look-up is the next one's answer.
+    // Commands of one session arrive in runs, so the last lookup is cached.
     private long lastSession;
     private @Nullable Connection lastConnection;
 
@@ -51,11 +50,11 @@ public final class ClientOutcomes {
     }
 
     /**
-     * Begins.
-     *
-     * @param gatheredBytesMax how much is gathered for a frame: what a client can read that knows no raised limit
-     * @param answerBytesMax the largest answer, with a frame of its own if need be
-     * @param mailbox where frames go
+     * Creates the sender.
+     * @param gatheredBytesMax the maximum size of a frame of batched results; a client that is unaware of raised limits
+     *     must be able to read it
+     * @param answerBytesMax the maximum size of one result, which gets its own frame if necessary
+     * @param mailbox receives the frames
      */
     public ClientOutcomes(int gatheredBytesMax, int answerBytesMax, Mailbox<? extends CallEvents> mailbox) {
         this.gatheredBytesMax = gatheredBytesMax;
@@ -63,7 +62,7 @@ public final class ClientOutcomes {
         this.mailbox = mailbox;
     }
 
-    /** From now on results of a session, or of the {@code OPEN} with this number, go to a connection. */
+    /** Routes future results of a session, or of the {@code OPEN} with this number, to a connection. */
     void watch(long session, long connection) {
         Connection watcher = byId.computeIfAbsent(connection, Connection::new);
         Connection before = bySession.put(session, watcher);
@@ -74,7 +73,7 @@ public final class ClientOutcomes {
         lastConnection = null;
     }
 
-    /** A connection is closed. */
+    /** Removes a closed connection. */
     void forget(long connection) {
         Connection gone = byId.remove(connection);
         if (gone != null) {
@@ -94,7 +93,7 @@ public final class ClientOutcomes {
 
     void ended(CommandReader command, Status status, Bytes answer) {
         if (bySession.isEmpty()) {
-            return; // as on every member that does not lead
+            return; // the usual case on a follower
         }
         long session = command.session();
         if (lastConnection == null || lastSession != session) {
@@ -140,7 +139,7 @@ public final class ClientOutcomes {
         connection.bytes += bytes;
     }
 
-    /** Hands over what has gathered. */
+    /** Passes the batched results to the event loop. */
     void flush() {
         for (Connection connection : unflushed) {
             send(connection);
@@ -165,8 +164,8 @@ public final class ClientOutcomes {
     }
 
     /**
-     * Has a client told. Of several whose answers wait in too many bytes one loses its connection, as one does that reads too slowly. Any
-     * thread.
+     * Queues a message for a client. If the queued responses exceed their limit, one of the clients is disconnected,
+     * like a client that reads too slowly. Any thread may call this.
      */
     public static void reply(Mailbox<? extends CallEvents> mailbox, long connection, ClientMessage message) {
         reply(mailbox, new ClientReply(connection, ClientCodec.head(message), ClientCodec.body(message)));
@@ -177,7 +176,7 @@ public final class ClientOutcomes {
         mailbox.wake();
     }
 
-    /** A client whose answer found no room. */
+    /** Reports a client whose response exceeded the buffer limit. */
     public record ClientLost(long connection) implements Mail<CallEvents> {
         @Override
         public void deliverTo(CallEvents loop) {
@@ -201,7 +200,7 @@ public final class ClientOutcomes {
     private static final class Connection {
         private final long id;
         private final Map<Long, Boolean> sessions = new HashMap<>();
-        private @Nullable ResultsWriter results; // since the last flush; null: none
+        private @Nullable ResultsWriter results; // results since the last flush, or null
         private int bytes;
 
         Connection(long id) {

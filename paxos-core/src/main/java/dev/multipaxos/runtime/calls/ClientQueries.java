@@ -24,19 +24,18 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Answers the queries of clients that are no members, whether this node leads or not. Each takes its {@link Room} until it is
- * answered.
- *
- * <p>Owned by the event loop; a query runs on the apply thread, as every read does.
+ * Serves the queries of remote clients, on the leader or a follower. Each query counts against a {@link Room} budget
+ * until it completes.
+ * <p>Owned by the event loop. Like every read, a query runs on the apply thread.
  */
 final class ClientQueries {
 
     private static final int TEXT_CHARS_MAX = 500;
 
-    /** A client that waits for another answer asks again so often, and so hears of a member that is cut off. */
+    /** The interval at which a watching client repeats its query, which lets it detect a partitioned member. */
     private static final long WATCH_NANOS = 5_000_000_000L;
 
-    /** The queries of those who wait so may take one part in so many of {@code Limits.pendingBytes}, besides. */
+    /** Watch queries have a separate budget of {@code Limits.pendingBytes} divided by this number. */
     private static final int WATCHING_SHARE = 16;
 
     private final int answerBytesMax;
@@ -69,13 +68,8 @@ final class ClientQueries {
     }
 
     /**
-     * Takes a query, or says why not.
-     *
-     * @param connection the client's
-     * @param caller the client
-     * @param query what it asks
-     * @param leader who leads, or 0
-     * @param nowNanos the loop's time
+     * Accepts a query, or responds with the reason for rejecting it.
+     * @param leader the leader's id, or 0
      */
     void add(long connection, Caller caller, ClientMessage.Query query, int leader, long nowNanos) {
         if ((query.terms().guarantee().needsLeader() && leader == 0) || execution.isWitness()) {
@@ -83,7 +77,7 @@ final class ClientQueries {
             return;
         }
         boolean watches = query.known() != 0;
-        Room taken = watches ? watching : room; // who waits for changes takes no room from commands
+        Room taken = watches ? watching : room; // watches do not use the budget of commands
         if (taken.enter(1, query.query().length())) {
             long patience = watches ? Math.min(deadlineNanos, WATCH_NANOS) : deadlineNanos;
             ClientQuery read = new ClientQuery(connection, caller, query, taken, nowNanos + patience);
@@ -93,17 +87,17 @@ final class ClientQueries {
         }
     }
 
-    /** A client is gone: nobody waits for its answers any more. */
+    /** Abandons the queries of a disconnected client. */
     void forget(long connection) {
         reads.giveUp(read -> read instanceof ClientQuery query && query.connection == connection);
     }
 
-    /** A text for people, which must not fill a frame whatever an application put into it. */
+    /** Truncates an error text, so that text from the application cannot overflow a frame. */
     private static Bytes clipped(String text) {
         return Bytes.utf8(text.length() <= TEXT_CHARS_MAX ? text : text.substring(0, TEXT_CHARS_MAX));
     }
 
-    /** A query on its way. */
+    /** A pending query. */
     private final class ClientQuery implements ReadTask, Watches.Question {
         private final long connection;
         private final Caller caller;
@@ -114,9 +108,9 @@ final class ClientQueries {
         private final long known;
         private final long deadline;
         private final AtomicBoolean over = new AtomicBoolean();
-        private volatile @Nullable Bytes query; // null when over
-        private @Nullable String topic; // the apply thread's, once it waits for another answer
-        private volatile boolean waits; // for that
+        private volatile @Nullable Bytes query; // null once completed
+        private @Nullable String topic; // set by the apply thread when the query starts watching
+        private volatile boolean waits; // whether it is waiting for a changed result
 
         ClientQuery(long connection, Caller caller, ClientMessage.Query query, Room taken, long deadline) {
             this.taken = taken;
@@ -152,7 +146,7 @@ final class ClientQueries {
             } else if (waits) { // nothing has changed
                 end(Status.UNKNOWN, Bytes.EMPTY);
                 apply.run(() -> execution.watches().remove(topic, this));
-            } else if (over.compareAndSet(false, true)) { // this member cannot say what there is
+            } else if (over.compareAndSet(false, true)) { // this member cannot confirm the current result
                 leave();
                 outbox.sendToClient(connection, new ClientMessage.NotLeader(id, 0, members.get()));
             }
@@ -177,7 +171,7 @@ final class ClientQueries {
             Bytes answer;
             try {
                 answer = execution.query(at, asked);
-            } catch (Throwable thrown) { // the query's fault, or nothing to ask: the client is told
+            } catch (Throwable thrown) { // the query failed or is unsupported; report that to the client
                 if (mayAnswer.getAsBoolean()) {
                     end(Status.QUERY_FAILED, clipped(ReplacedJar.reason(thrown)));
                 }
@@ -201,11 +195,13 @@ final class ClientQueries {
             return true;
         }
 
-        /** It has the answer that the client knows, and is asked again when something has changed. */
+        /**
+         * Registers the query to run again after a change, because its result is the one that the client already has.
+         */
         private void wait(Bytes asked) {
             if (!waits) {
                 topic = execution.topicOf(asked);
-                waits = true; // first: if its time is over just now, it is removed behind this
+                waits = true; // set first, so that a concurrent expiry queues the removal after the add
                 execution.watches().add(topic, this);
             }
         }
@@ -217,7 +213,7 @@ final class ClientQueries {
 
         private void leave() {
             taken.leave(1, bytes);
-            query = null; // the read itself may wait for its slot for long
+            query = null; // frees the payload, since the read may wait long for its slot
         }
 
         private void end(Status status, Bytes payload) {

@@ -11,48 +11,46 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Looks at the commands that clients and members sent before they enter the log: whether this member can decode them,
- * and whether the client may do what it wants. Codecs and authorizers are the application's, and may be slow or wait;
- * so this has a thread of its own, and the loop goes on meanwhile. Frames come back in the order in which they were
- * added. What waits here has its {@link Room} already.
+ * Validates commands from clients and members before they enter the log: this member must be able to decode them, and
+ * the client must be authorized. Codecs and authorizers are application code and may be slow or block, so they run on a
+ * separate thread while the loop continues. Frames are returned in the order in which they were added. Queued work has
+ * already been counted against its {@link Room} budget.
  */
 public final class CommandCheck implements Job {
 
-    /** Takes the commands of a frame back. */
+    /** Receives the validated commands of a frame. */
     public interface Receiver {
         /**
-         * The commands were looked at. Loop.
-         *
-         * @param pieces those that may enter the log, and the others
-         * @param leading whether this node leads by now
-         * @param leader who does, or 0
+         * Handles the result of the validation, on the event loop.
+         * @param pieces the accepted and the rejected commands
+         * @param leading whether this node is now the leader
+         * @param leader the leader's id, or 0
          */
         void onChecked(Pieces pieces, boolean leading, int leader);
     }
 
-    /** Hears whether a client may do something. */
+    /** Receives the result of an authorization check. */
     interface Permitted {
         /**
-         * The application was asked. Loop.
-         *
-         * @param refusal why it may not; null if it may
-         * @param leading whether this node leads by now
-         * @param leader who does, or 0
+         * Handles the application's decision, on the event loop.
+         * @param refusal the reason for a denial; null if the action is allowed
+         * @param leading whether this node is now the leader
+         * @param leader the leader's id, or 0
          */
         void onAnswer(@Nullable String refusal, boolean leading, int leader);
     }
 
-    /** Something to look at, on its way there. */
+    /** A check that is queued for this thread. */
     private interface Question {
         Answer look();
     }
 
-    /** What was found, on its way back. */
+    /** The result of a check, to be delivered on the event loop. */
     private interface Answer {
         void tell(boolean leading, int leader);
     }
 
-    /** Something was looked at, and the loop is to go on with it. */
+    /** The event that returns a completed check to the loop. */
     public static final class Checked implements Mail<CallEvents> {
         private final Answer answer;
 
@@ -66,10 +64,9 @@ public final class CommandCheck implements Job {
         }
 
         /**
-         * Goes on. Loop.
-         *
-         * @param leading whether this node leads by now
-         * @param leader who does, or 0
+         * Delivers the result, on the event loop.
+         * @param leading whether this node is now the leader
+         * @param leader the leader's id, or 0
          */
         public void tell(boolean leading, int leader) {
             answer.tell(leading, leader);
@@ -78,16 +75,16 @@ public final class CommandCheck implements Job {
 
     private final Mailbox<? extends CallEvents> mailbox;
     private final Handover<Question> questions = new Handover<>();
-    private final ArrayDeque<Question> taken = new ArrayDeque<>(); // this thread's
+    private final ArrayDeque<Question> taken = new ArrayDeque<>(); // owned by the check thread
     private volatile boolean stopping;
 
     public CommandCheck(Mailbox<? extends CallEvents> mailbox) {
         this.mailbox = mailbox;
     }
 
-    // ---- the loop says
+    // ---- called by the event loop
 
-    /** Has commands looked at. */
+    /** Queues commands for validation. */
     void add(CommandReader commands, int pieceBytesMax, Pieces.Judge judge, Receiver receiver) {
         questions.say(() -> {
             Pieces pieces = Pieces.of(commands, pieceBytesMax, judge);
@@ -95,7 +92,7 @@ public final class CommandCheck implements Job {
         });
     }
 
-    /** Has the application asked whether a client may do something; {@code refusal} says why not, or null. */
+    /** Queues an authorization check. {@code refusal} returns the reason for a denial, or null. */
     void ask(Supplier<@Nullable String> refusal, Permitted receiver) {
         questions.say(() -> {
             String why = refusal.get();
@@ -103,18 +100,18 @@ public final class CommandCheck implements Job {
         });
     }
 
-    /** Hands over what was added. */
+    /** Passes the queued checks to the check thread. */
     public void handOver() {
         questions.push();
     }
 
-    /** Ends the thread after the frame that it is at. Any thread. */
+    /** Stops the thread after the current frame. Any thread may call this. */
     public void finish() {
         stopping = true;
         questions.finish();
     }
 
-    // ---- this thread
+    // ---- called by the check thread
 
     @Override
     public boolean step() {
@@ -123,12 +120,12 @@ public final class CommandCheck implements Job {
         return more && !stopping;
     }
 
-    /** {@return whether something waits to be looked at} */
+    /** {@return whether checks are queued} */
     public boolean hasWork() {
         return !questions.isEmpty();
     }
 
-    /** Looks at what waits, without waiting for more. */
+    /** Runs the queued checks without waiting for more. */
     public void workOff() {
         questions.poll(taken);
         work();
@@ -137,7 +134,7 @@ public final class CommandCheck implements Job {
     private void work() {
         while (!taken.isEmpty() && !stopping) {
             Checked checked = new Checked(taken.remove().look());
-            Thread.interrupted(); // a codec may have left it set
+            Thread.interrupted(); // a codec may have left the interrupt flag set
             mailbox.add(checked);
         }
     }

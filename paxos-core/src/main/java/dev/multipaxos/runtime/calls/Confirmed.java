@@ -3,8 +3,8 @@ package dev.multipaxos.runtime.calls;
 import java.util.function.LongSupplier;
 
 /**
- * How old the state of this node is at most: the last slot of which it was confirmed that nothing had been acknowledged
- * behind it, and when somebody asked for that. Owned by the event loop.
+ * The last confirmed read index and the time at which it was requested, which bound the staleness of this node's state.
+ * Owned by the event loop.
  */
 final class Confirmed {
 
@@ -17,7 +17,7 @@ final class Confirmed {
         this.nanoTime = nanoTime;
     }
 
-    /** Of two answers the one counts that was asked for later, whichever comes first. */
+    /** Keeps the confirmation that was requested last, regardless of the order of the responses. */
     void note(long confirmedSlot, long whenAskedNanos) {
         if (!ever || whenAskedNanos - askedNanos > 0) {
             ever = true;
@@ -26,7 +26,7 @@ final class Confirmed {
         }
     }
 
-    /** {@return the slot: whoever has executed it has seen all that was acknowledged when it was asked for} */
+    /** {@return the read index} A node that has executed it has seen every command acknowledged before the request. */
     long slot() {
         return slot;
     }
@@ -35,7 +35,7 @@ final class Confirmed {
         return ever && nanoTime.getAsLong() - askedNanos <= ageNanos;
     }
 
-    /** Says, to whoever wanted a state of some age, how old it is; nothing to others. */
+    /** Describes the staleness for the error message of a read with a maximum age; empty for other reads. */
     String tooOld(long ageNanos) {
         if (ageNanos == 0) {
             return "";

@@ -4,9 +4,8 @@ import java.util.LinkedHashSet;
 import java.util.Set;
 
 /**
- * The calls that this node has sent to a leader elsewhere and that are open. There are some megabytes of them at most:
- * when another node comes to lead, everybody's open calls go there, and it must not be buried under them. Owned by the
- * event loop.
+ * The pending calls that this node has forwarded to the leader. They are limited to a few megabytes, because all nodes
+ * resend their pending calls to a new leader and must not overload it. Owned by the event loop.
  */
 public final class Forwarded {
 
@@ -15,7 +14,7 @@ public final class Forwarded {
     private final Set<ProposeCall<?>> calls = new LinkedHashSet<>();
     private long bytes;
 
-    /** Notes that a call is sent now; false if it has to wait until others have ended. */
+    /** Records that a call is being sent. Returns false if it must wait for other calls to complete. */
     public boolean add(ProposeCall<?> call) {
         if (calls.contains(call)) {
             return true;
@@ -28,7 +27,7 @@ public final class Forwarded {
         return true;
     }
 
-    /** Lets go of what has ended, or came back. */
+    /** Removes the calls that have completed or are no longer in flight. */
     public void forgetEnded() {
         calls.removeIf(call -> {
             boolean gone = call.isOver() || !call.isAway();
@@ -37,7 +36,7 @@ public final class Forwarded {
         });
     }
 
-    /** Another one leads: everything is sent again. */
+    /** Removes all calls, because they are resent after a leader change. */
     public void clear() {
         calls.clear();
         bytes = 0;

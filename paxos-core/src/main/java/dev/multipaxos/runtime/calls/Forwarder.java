@@ -15,13 +15,13 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * Carries commands from members that follow to the one that leads: many in a frame, and never further. Who forwards learns
- * the outcome by executing the log. Owned by the event loop.
+ * Forwards commands from a follower to the leader, batched into frames and for one hop only. The follower learns the
+ * outcome by executing the log. Owned by the event loop.
  */
 public final class Forwarder {
     private static final Logger LOG = NodeLog.of(Forwarder.class);
 
-    /** Why nobody else may say to what the levels are raised. */
+    /** The reason for rejecting a command that raises the levels and does not come from the leader. */
     static final String ONLY_A_LEADER = "only a leader says what all members can read";
 
     private final int node;
@@ -32,14 +32,14 @@ public final class Forwarder {
     private final CommandCheck check;
     private final Execution<?, ?> execution;
     private final List<Command> commands = new ArrayList<>();
-    private final List<@Nullable ProposeCall<?>> calls = new ArrayList<>(); // of these commands
+    private final List<@Nullable ProposeCall<?>> calls = new ArrayList<>(); // parallel to commands
     private int bytes;
     private long lastId;
 
-    /** What it works with. */
+    /** The forwarder's collaborators. */
     public record Parts(Outbox outbox, Batcher batcher, Room room, CommandCheck check, Execution<?, ?> execution) {}
 
-    /** Makes one whose frames are numbered from {@code firstId}: never one as in an earlier life. */
+    /** Creates a forwarder. Frame ids start after {@code firstId}, and must not repeat those of an earlier run. */
     public Forwarder(int node, int frameBytes, Parts parts, long firstId) {
         this.node = node;
         this.frameBytes = frameBytes;
@@ -53,7 +53,7 @@ public final class Forwarder {
 
     // ---- to the leader
 
-    /** Adds a command; it leaves with {@link #flush}, or before, if the frame is full. */
+    /** Adds a command. It is sent by {@link #flush}, or earlier if the frame fills up. */
     public void add(Command command, @Nullable ProposeCall<?> call, int leader, long nowNanos) {
         int size = Commands.encodedBytes(command);
         if (bytes > 0 && bytes + size > frameBytes) {
@@ -64,7 +64,7 @@ public final class Forwarder {
         bytes += size;
     }
 
-    /** Sends what was added. A frame that the transport drops at once has never left. */
+    /** Sends the added commands. A frame that the transport drops immediately counts as never sent. */
     public void flush(int leader, long nowNanos) {
         if (commands.isEmpty()) {
             return;
@@ -85,7 +85,7 @@ public final class Forwarder {
 
     // ---- at the leader
 
-    /** Takes commands from a member, or refuses them before they enter a slot. */
+    /** Accepts commands from a member, or rejects them before they enter a slot. */
     public void onForward(int from, Edge.Forward forward, boolean leading, int leader) {
         if (!leading) {
             outbox.send(from, new Edge.ForwardRefused(forward.id(), false, leader));
@@ -116,7 +116,7 @@ public final class Forwarder {
         }
     }
 
-    /** Says why a command must not enter the log; null if it may. It asks the codec, which may take its time. */
+    /** Returns why a command must not enter the log, or null if it may. This calls the codec, which may be slow. */
     private @Nullable String problem(CommandReader command) {
         return switch (command.kind()) {
             case APPLY -> execution.problem(node, command.payload());
@@ -132,7 +132,7 @@ public final class Forwarder {
             }
         }
         if (!leading
-                || pieces.count() == 0) { // where all are refused, who does not know CommandRefused is told that much
+                || pieces.count() == 0) { // if all are rejected, this also informs senders that lack CommandRefused
             outbox.send(from, new Edge.ForwardRefused(id, false, leader));
             return;
         }
@@ -143,7 +143,7 @@ public final class Forwarder {
         }
     }
 
-    /** The one who forwarded; told of a refusal only if all of the frame is refused. */
+    /** The member that forwarded a frame. It is notified of a refusal only if the entire frame is refused. */
     private final class Origin implements Batcher.Origin {
         private final int from;
         private final long id;

@@ -3,17 +3,15 @@ package dev.multipaxos.runtime.calls;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.runtime.loop.Room;
 
-/** The application wants another member to lead; answered with whoever does then. */
+/** The application's request for a leadership transfer. It completes with the id of the new leader. */
 public final class HandOverCall extends Call<Integer> {
 
     private final int to;
 
     /**
-     * Makes a call that has already taken its room.
-     *
-     * @param room where it did
-     * @param to who shall lead; 0: whoever is furthest
-     * @param deadlineNanos when it fails
+     * Creates a call that has already been counted against its budget.
+     * @param room that budget
+     * @param to the target, or 0 for the most up-to-date member
      */
     public HandOverCall(Room room, int to, long deadlineNanos) {
         super(room, 0, deadlineNanos);
@@ -29,7 +27,7 @@ public final class HandOverCall extends Call<Integer> {
         loop.onHandOver(this);
     }
 
-    /** Fails: who led before goes on, or nobody leads. */
+    /** Fails the call: the previous leader continues, or there is no leader. */
     public void refuse(String why) {
         fail(new PaxosException.Unavailable("leadership was not handed over: " + why));
     }

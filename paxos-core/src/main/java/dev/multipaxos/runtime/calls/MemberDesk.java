@@ -4,12 +4,12 @@ import dev.multipaxos.wire.ClientMessage;
 import dev.multipaxos.wire.Wish;
 import dev.multipaxos.wire.WishProgress;
 
-/** Answers clients that ask about the members. Called by the event loop. */
+/** Handles clients' membership requests. Called by the event loop. */
 public interface MemberDesk {
 
-    /** {@return who this node is, and what it knows of the members} */
+    /** {@return this node's identity and its view of the membership} */
     ClientMessage.Description describe(long id);
 
-    /** {@return how far this node, which leads, is with a change that a client wants} */
+    /** {@return this leader's progress with a change that a client has requested} */
     WishProgress change(Wish wish);
 }

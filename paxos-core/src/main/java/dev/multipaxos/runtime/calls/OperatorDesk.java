@@ -2,9 +2,9 @@ package dev.multipaxos.runtime.calls;
 
 import dev.multipaxos.wire.ClientMessage;
 
-/** Does for operators what they want of this member. Called by the event loop. */
+/** Handles operators' administrative requests to this member. Called by the event loop. */
 public interface OperatorDesk {
 
-    /** Does it; the answer goes to the connection, at once or later. */
+    /** Executes a request. The response is sent on the connection, immediately or later. */
     void operate(long connection, ClientMessage.Operate asked);
 }

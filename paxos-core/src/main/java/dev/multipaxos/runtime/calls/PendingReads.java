@@ -19,22 +19,23 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 
 /**
- * Reads on their way to a slot: all that wait in a turn ask together, the replica if this node leads, the leader if
- * not, or the members; those that are refused ask the leader again until their deadline. Owned by the event loop.
+ * Obtains a read index for pending reads. All reads of a turn share one request, which goes to the local replica if
+ * this node leads, and otherwise to the leader or to a quorum of members. Refused reads are retried with the leader
+ * until their deadline. Owned by the event loop.
  */
 public final class PendingReads {
 
-    /** Who is to say what a read must see. */
+    /** The source of a read index. */
     private enum Whom {
         THIS_NODE,
         LEADER,
         MEMBERS
     }
 
-    /** Reads that ask together under one token. */
+    /** The reads that share one request and token. */
     private record Question(List<ReadTask> reads, List<Asker> askers, Whom whom, long askedNanos) {}
 
-    /** A member that asks for its own reads. */
+    /** A member that requests a read index for its own reads. */
     private record Asker(int node, long id) {}
 
     private final Outbox outbox;
@@ -44,26 +45,23 @@ public final class PendingReads {
     private final long retryNanos;
     private final long pauseNanos;
 
-    private List<ReadTask> waiting = new ArrayList<>(); // not asked for yet, or refused
-    private List<ReadTask> leaderless = new ArrayList<>(); // of this turn, that need no leader
-    private final List<ReadTask> leased = new ArrayList<>(); // of this turn, that a lease may answer
-    private List<Asker> askers = new ArrayList<>(); // of the same turn
-    private boolean renews; // whether a confirmation is wanted though no read waits for it
+    private List<ReadTask> waiting = new ArrayList<>(); // not yet requested, or refused
+    private List<ReadTask> leaderless = new ArrayList<>(); // this turn's quorum reads
+    private final List<ReadTask> leased = new ArrayList<>(); // this turn's lease reads
+    private List<Asker> askers = new ArrayList<>(); // this turn's requests from members
+    private boolean renews; // whether to refresh the read index although no read waits for it
     private final Map<Long, Question> asked = new LinkedHashMap<>(); // by token
-    private final List<ReadTask> ready = new ArrayList<>(); // on the apply thread, for their deadlines
+    private final List<ReadTask> ready = new ArrayList<>(); // passed to the apply thread; kept to enforce deadlines
     private long lastToken;
     private boolean pausing;
     private long pausedNanos;
 
     /**
-     * Begins with none.
-     *
-     * @param outbox to the leader
-     * @param apply where reads run
-     * @param lease whether this node holds one, and the time
-     * @param retryNanos how long to wait for an answer
+     * Creates an empty set of reads.
+     * @param lease provides the lease state and the time
+     * @param retryNanos how long to wait for a response
      * @param pauseNanos how long to wait after a refusal
-     * @param firstToken questions are numbered from here: never one as in an earlier life
+     * @param firstToken the start of the request numbers, which must not repeat those of an earlier run
      */
     public PendingReads(
             Outbox outbox, Applier apply, LeaseClock lease, long retryNanos, long pauseNanos, long firstToken) {
@@ -92,7 +90,8 @@ public final class PendingReads {
     }
 
     /**
-     * A read that is young enough needs to ask nobody. Before the confirmation is too old, another one is on its way.
+     * Serves a bounded-staleness read locally if the last confirmation is recent enough. The confirmation is refreshed
+     * before it becomes too old.
      */
     private void answerByAge(ReadTask read) {
         long ageNanos = read.terms().ageNanos();
@@ -104,16 +103,14 @@ public final class PendingReads {
         }
     }
 
-    /** {@return whether an answer is awaited that says how far a read must see} */
+    /** {@return whether a read index request is in flight} */
     public boolean isAsking() {
         return !asked.isEmpty();
     }
 
     /**
-     * Asks, if there is anyone to ask. Once a turn.
-     *
-     * @param driver the replica
-     * @param mayAskMembers whether they can all answer, and this node may vote
+     * Requests a read index for the waiting reads, if a source is available. Called once per turn.
+     * @param mayAskMembers whether all members support quorum reads, and this node may vote
      * @param nowNanos the time of the turn
      */
     public void ask(Driver driver, BooleanSupplier mayAskMembers, long nowNanos) {
@@ -123,7 +120,7 @@ public final class PendingReads {
         if (!leaderless.isEmpty()) {
             askMembers(driver, mayAskMembers, nowNanos);
         }
-        renews &= asked.isEmpty(); // what is under way will do, too
+        renews &= asked.isEmpty(); // a request in flight also refreshes it
         if (waiting.isEmpty() && askers.isEmpty() && !renews) {
             return;
         }
@@ -152,7 +149,7 @@ public final class PendingReads {
         }
     }
 
-    /** A leader has to ask just as many to confirm that it leads. */
+    /** A leader uses its own confirmation round instead, which contacts just as many members. */
     private void askMembers(Driver driver, BooleanSupplier mayAskMembers, long nowNanos) {
         if (driver.replica().isLeader() || !mayAskMembers.getAsBoolean()) {
             waiting.addAll(leaderless);
@@ -165,8 +162,9 @@ public final class PendingReads {
     }
 
     /**
-     * What this leader has chosen when it holds a lease is all that was acknowledged before it looked at the clock, which was behind the
-     * arrival of these reads. Without a lease they are asked for as others are.
+     * Serves reads under the lease. While the lease is held, the chosen prefix includes every command that was
+     * acknowledged before the clock was read, and these reads arrived before that. Without a lease they are handled
+     * like linearizable reads.
      */
     private void answerByLease(Replica replica) {
         lease.heldUntil(replica.leaseUntil());
@@ -178,12 +176,12 @@ public final class PendingReads {
         leased.clear();
     }
 
-    /** A member asks. */
+    /** Queues a member's request for a read index. */
     public void onReadIndex(int from, Edge.ReadIndex question) {
         askers.add(new Asker(from, question.id()));
     }
 
-    /** The replica has the answer. */
+    /** Handles a read index from the local replica. */
     public void readReady(long token, long slot, int self) {
         Question question = asked.remove(token);
         if (question != null) {
@@ -198,7 +196,7 @@ public final class PendingReads {
         question.reads().forEach(read -> ready(read, slot, PendingReads::always));
     }
 
-    /** The replica does not lead (any more), or the members did not say enough: the leader is asked next. */
+    /** Requeues reads for the leader, because the replica is not the leader or the quorum read has failed. */
     public void readRefused(long token, long nowNanos) {
         Question question = asked.remove(token);
         if (question != null) {
@@ -210,7 +208,7 @@ public final class PendingReads {
         }
     }
 
-    /** The leader has answered. */
+    /** Handles the leader's response. */
     public void onReply(Edge.ReadIndexReply reply, long nowNanos) {
         Question question = asked.get(reply.id());
         if (question == null || question.whom() != Whom.LEADER) {
@@ -243,7 +241,7 @@ public final class PendingReads {
         pausedNanos = nowNanos;
     }
 
-    /** Another leader: asks again what the one before has not answered. */
+    /** Requeues the requests that the previous leader has not responded to. */
     public void leaderChanged() {
         pausing = false;
         askAgain(Long.MIN_VALUE);
@@ -260,7 +258,7 @@ public final class PendingReads {
         }
     }
 
-    /** Asks again what was not answered in time, and gives up what is past its deadline. Once in a few ticks. */
+    /** Retries requests that have timed out, and expires reads that are past their deadline. Called every few ticks. */
     public void sweep(long nowNanos) {
         askAgain(nowNanos - retryNanos);
         waiting.removeIf(read -> over(read, nowNanos, false));
@@ -286,7 +284,7 @@ public final class PendingReads {
                         : "");
     }
 
-    /** Nobody waits any more for those that a test finds. */
+    /** Abandons the reads that match a predicate, because their client has disconnected. */
     void giveUp(Predicate<ReadTask> unwanted) {
         ready.forEach(read -> {
             if (!read.isOver() && unwanted.test(read)) {
@@ -295,7 +293,7 @@ public final class PendingReads {
         });
     }
 
-    /** Fails everything: the node stops. */
+    /** Fails all reads, because the node is stopping. */
     public void failAll(Ending ending) {
         waiting.addAll(leased);
         waiting.addAll(leaderless);
@@ -309,7 +307,7 @@ public final class PendingReads {
         ready.clear();
     }
 
-    /** {@return whether no read is open, as of the last {@link #sweep}} */
+    /** {@return whether no read is pending, as of the last {@link #sweep}} */
     public boolean isIdle() {
         return waiting.isEmpty() && askers.isEmpty() && asked.isEmpty() && ready.isEmpty();
     }

@@ -8,30 +8,24 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Commands that others sent, checked, and cut between commands into pieces that fit into a batch; nothing is copied, unless most of
- * what was sent is refused: a few bytes must not keep a large frame.
- *
- * @param pieces the pieces; each no larger than asked for, or a single command
- * @param count how many commands all of them have
- * @param refused the commands that are in no piece
- * @param sessions the sessions that the pieces name, each as often as its commands follow those of another one
+ * Received commands, validated and split at command boundaries into pieces that fit into a batch. The bytes are copied
+ * only if most of them are rejected, so that a few bytes do not retain a large frame.
+ * @param pieces the pieces; each is within the size limit or holds a single command
+ * @param count the number of commands in all pieces
+ * @param refused the rejected commands, which are in no piece
+ * @param sessions the session of each run of consecutive commands from one session
  */
 record Pieces(List<Piece> pieces, int count, List<Refused> refused, List<Long> sessions) {
 
     /**
-     * Some commands.
-     *
-     * @param commands in the layout of {@link Commands}
-     * @param count how many
+     * Consecutive commands.
+     * @param commands the commands, in the layout of {@link Commands}
      */
     record Piece(Bytes commands, int count) {}
 
     /**
      * A command that must not enter the log.
-     *
-     * @param session as in the command
-     * @param sequence as in the command
-     * @param why the reason, for people; only its beginning is kept, whatever an application put into it
+     * @param why the human-readable reason, truncated because it may come from the application
      */
     record Refused(long session, long sequence, String why) {
         private static final int WHY_CHARS_MAX = 500;
@@ -41,20 +35,18 @@ record Pieces(List<Piece> pieces, int count, List<Refused> refused, List<Long> s
         }
     }
 
-    /** Says which commands may enter the log. */
+    /** Decides which commands may enter the log. */
     interface Judge {
-        /** {@return why a command must not; null if it may} */
+        /** {@return the reason for rejecting a command; null if it is accepted} */
         @Nullable
         String problem(CommandReader command);
     }
 
     /**
-     * Cuts commands.
-     *
-     * @param command stands before the first of them
-     * @param pieceBytesMax the largest piece
-     * @param judge says which of them are left out
-     * @return the pieces
+     * Validates and splits commands.
+     * @param command a reader that is positioned before the first command
+     * @param pieceBytesMax the maximum size of a piece
+     * @param judge decides which commands are rejected
      */
     static Pieces of(CommandReader command, int pieceBytesMax, Judge judge) {
         Bytes commands = command.commands();
@@ -74,7 +66,7 @@ record Pieces(List<Piece> pieces, int count, List<Refused> refused, List<Long> s
         return new Pieces(own, count, refused, sessions);
     }
 
-    /** How many bytes all of them have. */
+    /** Returns the total size of the pieces. */
     int bytes() {
         int bytes = 0;
         for (Piece piece : pieces) {
@@ -87,7 +79,7 @@ record Pieces(List<Piece> pieces, int count, List<Refused> refused, List<Long> s
         private final Bytes commands;
         private final int pieceBytesMax;
         private final Judge judge;
-        private final List<Piece> pieces = new ArrayList<>(1); // mostly one, of one session, and nothing is refused
+        private final List<Piece> pieces = new ArrayList<>(1); // usually one piece, one session and no rejections
         private final List<Refused> refused = new ArrayList<>(0);
         private final List<Long> sessions = new ArrayList<>(1);
         private int from;

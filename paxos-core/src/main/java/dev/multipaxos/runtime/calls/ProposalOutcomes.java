@@ -10,9 +10,8 @@ import dev.multipaxos.wire.Command;
 import dev.multipaxos.wire.CommandReader;
 
 /**
- * Ends the calls of this node's application when the log has their commands executed here, and tells the event loop what became
- * of the node's session. The calls are those of {@link PendingProposals}.
- *
+ * Completes the local application's calls when their commands are executed on this node, and notifies the event loop
+ * when the node's session is opened or lost. The calls belong to {@link PendingProposals}.
  * <p>Owned by the apply thread.
  */
 public final class ProposalOutcomes {
@@ -25,7 +24,7 @@ public final class ProposalOutcomes {
         }
     }
 
-    /** The session is gone. */
+    /** The session has expired. */
     private record Lost(long session) implements Mail<CallEvents> {
         @Override
         public void deliverTo(CallEvents loop) {
@@ -35,14 +34,13 @@ public final class ProposalOutcomes {
 
     private final ClientSession<ProposeCall<?>> session;
     private final Mailbox<? extends CallEvents> mailbox;
-    private long slot; // that is executed
+    private long slot; // the slot being executed
     private volatile long answeredUpTo;
 
     /**
-     * Begins.
-     *
-     * @param session of this node; the event loop's, but for the calls that end here
-     * @param mailbox where the loop is told about the session
+     * Creates the handler.
+     * @param session this node's session; owned by the event loop, except for the calls that are completed here
+     * @param mailbox receives the session events for the loop
      */
     public ProposalOutcomes(ClientSession<ProposeCall<?>> session, Mailbox<? extends CallEvents> mailbox) {
         this.session = session;
@@ -58,22 +56,21 @@ public final class ProposalOutcomes {
     }
 
     /**
-     * Slots are skipped, as a snapshot stands for them: a call that is open now may have been executed in one of them, and not
-     * be remembered. One that is opened later cannot: the snapshot is older than its command.
+     * Marks the pending calls when a snapshot replaces some slots. Such a call may have been executed in one of those
+     * slots without its result being retained. A later call cannot, because the snapshot is older than its command.
      */
     void skipped() {
         session.forEachUnordered(ProposeCall::slotsSkipped);
     }
 
     /**
-     * A command was executed.
-     *
-     * @return whether it is of this node's session
+     * Handles the result of an executed command.
+     * @return whether the command belongs to this node's session
      */
     boolean ended(CommandReader command, Status status, Bytes answer) {
         if (command.kind() == Command.Kind.OPEN) {
             long asked = session.nonce();
-            if (asked == 0 || command.session() != asked) { // a client may have called its own nonce 0
+            if (asked == 0 || command.session() != asked) { // a client may have used the nonce 0
                 return false;
             }
             mailbox.add(new Opened(asked, answer.toByteBuffer().getLong()));
@@ -99,7 +96,7 @@ public final class ProposalOutcomes {
         return true;
     }
 
-    /** Whatever a codec throws over an answer is the call's affair, and does not stop the node. */
+    /** An exception from the result codec fails the call, and does not stop the node. */
     private static void end(ProposeCall<?> call, Status status, Bytes answer) {
         if (status == Status.QUERY_FAILED) {
             call.fail(new PaxosException.OutcomeUnknown(answer.toUtf8()));

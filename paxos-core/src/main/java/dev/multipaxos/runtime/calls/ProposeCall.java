@@ -11,20 +11,19 @@ import dev.multipaxos.wire.ClientMessage.Status;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A proposed command, and how far it is on its way into the log. Everything but its end is the event loop's, which says what
- * happened to the command; what follows from that is known here.
- *
- * @param <R> answers
+ * A proposed command and its progress toward the log. Except for its completion, the event loop owns the call and
+ * reports each event to it; this class derives the resulting state.
+ * @param <R> the result type
  */
 public final class ProposeCall<R> extends Call<R> implements NumberedCall {
 
-    /** Where a command is on its way into the log. */
+    /** The progress of a command toward the log. */
     enum Stage {
-        /** It has no number yet, or has to be sent (again). */
+        /** The command has no sequence number yet, or must be sent or resent. */
         HERE,
-        /** It waits in this node's batcher: not in a slot. */
+        /** The command is in this node's batcher, and not yet in a slot. */
         IN_BATCHER,
-        /** It went to a leader, another or this one; or counts as if it had, and is sent again in time. */
+        /** The command was submitted to a leader, local or remote, or is treated as such and resent after a timeout. */
         AWAY
     }
 
@@ -32,26 +31,26 @@ public final class ProposeCall<R> extends Call<R> implements NumberedCall {
     private final Codec<R> answers;
     private final @Nullable Bookmark bookmark;
     private long session;
-    private long sequence; // 0: it has no number yet
+    private long sequence; // 0 until a number is assigned
     private Stage stage = Stage.HERE;
-    /** How often it left for a slot and was not refused before it entered one: at 0 nobody can execute it. */
+    /** The number of submissions that were not refused before entering a slot. At 0 the command cannot be executed. */
     private int submissions;
-    /** The {@code Forward} that carries it; 0 if it is not away, or in none. */
+    /** The id of the {@code Forward} that carries the command; 0 if it is not in flight or was not forwarded. */
     private long forward;
 
-    private long sentNanos; // since when it is away
+    private long sentNanos; // when it was last sent
     /** Whether it is held back until {@link #notBeforeNanos}. */
     private boolean held;
 
     private long notBeforeNanos;
-    /** Whether this node did not execute some slots while the call was open, but took a snapshot for them. */
+    /** Whether this node skipped slots by installing a snapshot while the call was pending. */
     private volatile boolean skipped;
 
     public ProposeCall(Room room, Bytes payload, Codec<R> answers, long deadlineNanos) {
         this(room, payload, answers, deadlineNanos, null);
     }
 
-    /** With a bookmark that is to have seen the command before its answer is told. */
+    /** Creates a call whose bookmark is advanced to the command before the result is delivered. */
     public ProposeCall(Room room, Bytes payload, Codec<R> answers, long deadlineNanos, @Nullable Bookmark bookmark) {
         super(room, payload.length(), deadlineNanos);
         this.payload = payload;
@@ -68,27 +67,27 @@ public final class ProposeCall<R> extends Call<R> implements NumberedCall {
         loop.onPropose(this);
     }
 
-    // ---- what happens to the command: the event loop's
+    // ---- progress of the command, reported by the event loop
 
-    /** It has a number, under which it is executed once, however often it is sent. */
+    /** Assigns the sequence number under which the command is executed only once, however often it is sent. */
     void numbered(long inSession, long number) {
         session = inSession;
         sequence = number;
     }
 
-    /** It waits in this node's batcher. */
+    /** Records that the command is in this node's batcher. */
     void inBatcher() {
         stage = Stage.IN_BATCHER;
     }
 
-    /** This node has put it into a slot. */
+    /** Records that this node has proposed the command in a slot. */
     void proposed(long nowNanos) {
         stage = Stage.AWAY;
         submissions++;
         sentNanos = nowNanos;
     }
 
-    /** It left for a leader elsewhere. */
+    /** Records that the command was forwarded to the leader. */
     void forwarded(long inForward, long nowNanos) {
         stage = Stage.AWAY;
         forward = inForward;
@@ -97,9 +96,8 @@ public final class ProposeCall<R> extends Call<R> implements NumberedCall {
     }
 
     /**
-     * It should have left for a leader elsewhere, and has not. It is sent again like one that was lost on the way.
-     *
-     * @param sinceNanos when it counts as sent: the longer ago, the sooner it is sent again
+     * Records that forwarding failed. The command is resent like one that was lost in transit.
+     * @param sinceNanos the time at which it counts as sent; an earlier time causes an earlier retry
      */
     public void notForwarded(long sinceNanos) {
         stage = Stage.AWAY;
@@ -107,14 +105,16 @@ public final class ProposeCall<R> extends Call<R> implements NumberedCall {
         sentNanos = sinceNanos;
     }
 
-    /** It has to be sent, at once; what was sent before may still be executed. */
+    /** Marks the command for immediate resending. Copies that were sent earlier may still be executed. */
     void cameBack() {
         stage = Stage.HERE;
         forward = 0;
         held = false;
     }
 
-    /** The forward that carried it was refused before it entered a slot: it has to be sent, but not before {@code againNanos}. */
+    /**
+     * Records that the forward was refused before entering a slot. The command is resent from {@code againNanos} on.
+     */
     void forwardRefused(long againNanos) {
         cameBack();
         submissions--;
@@ -122,7 +122,7 @@ public final class ProposeCall<R> extends Call<R> implements NumberedCall {
         notBeforeNanos = againNanos;
     }
 
-    /** A leader to which it was forwarded will never put it into a slot; another may. */
+    /** Records that one leader will never propose the forwarded command. Another leader still may. */
     void copyRefused() {
         submissions--;
     }
@@ -161,39 +161,38 @@ public final class ProposeCall<R> extends Call<R> implements NumberedCall {
         return !held || notBeforeNanos - nowNanos <= 0;
     }
 
-    // ---- its end
+    // ---- completion
 
     @Override
     void answered(NodeMeter meter, long nanos) {
         meter.commandAnswered(nanos);
     }
 
-    /** This node skips slots in which it may have been executed. Apply thread. */
+    /** Records that this node skips slots in which the command may have been executed. Runs on the apply thread. */
     void slotsSkipped() {
         skipped = true;
     }
 
-    /** {@return whether it may have been executed without this node's knowing} */
+    /** {@return whether the command may have been executed without this node knowing} */
     public boolean mayBeInSkippedSlots() {
         return skipped;
     }
 
-    /** It was executed in this slot, or its answer is repeated there. Apply thread. */
+    /** Records the slot in which the command was executed or its result was repeated. Runs on the apply thread. */
     void seen(long slot) {
         if (bookmark != null) {
             bookmark.raise(slot);
         }
     }
 
-    /** Ends as the log says. Apply thread. */
+    /** Completes the call with the result from the log. Runs on the apply thread. */
     void end(Status status, Bytes answer) {
         switch (status) {
             case OK -> {
                 R decoded;
                 try {
                     decoded = answers.decode(answer);
-                } catch (Throwable e) { // a class that it does not find, for instance: the caller's trouble, not the
-                    // node's
+                } catch (Throwable e) { // for example a missing class; this fails the call, not the node
                     fail(e);
                     return;
                 }
@@ -210,8 +209,8 @@ public final class ProposeCall<R> extends Call<R> implements NumberedCall {
     }
 
     /**
-     * Fails because its session is gone. This node executes every slot in order, and so knows that none up to now held the
-     * command; those that come find no session. If it has skipped some, it does not know.
+     * Fails the call because its session has expired. This node executes every slot in order, so it knows that no slot
+     * so far held the command, and later copies will find no session. If it has skipped slots, the outcome is unknown.
      */
     void expireSession() {
         if (skipped) {

@@ -12,9 +12,8 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 
 /**
- * A read of the application's.
- *
- * @param <T> what it finds
+ * A read by the local application.
+ * @param <T> the result type
  */
 public final class ReadCall<T> extends Call<T> implements ReadTask {
 
@@ -42,7 +41,7 @@ public final class ReadCall<T> extends Call<T> implements ReadTask {
     @Override
     public boolean run(
             StateMachine.Context at,
-            BooleanSupplier mayAnswer) { // whatever the query throws is its caller's, and does not stop the node
+            BooleanSupplier mayAnswer) { // an exception from the query fails the call, not the node
         if (isOver()) {
             return true;
         }

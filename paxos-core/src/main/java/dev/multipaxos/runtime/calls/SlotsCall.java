@@ -7,20 +7,18 @@ import dev.multipaxos.runtime.loop.Room;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The application wants to see the last slots of the log; answered by the loop at once. */
+/** The application's request to inspect the last slots of the log. The loop completes it immediately. */
 public final class SlotsCall extends Call<List<LogSlot>> {
 
-    /** So many are shown at most: a turn of the loop must stay short. */
+    /** The maximum number of slots that are returned, which keeps the turn of the loop short. */
     public static final int SLOTS_MAX = 128;
 
     private final int count;
 
     /**
-     * Makes a call that has already taken its room.
-     *
-     * @param room where it did
-     * @param count how many slots at most
-     * @param deadlineNanos when it fails
+     * Creates a call that has already been counted against its budget.
+     * @param room that budget
+     * @param count the maximum number of slots
      */
     public SlotsCall(Room room, int count, long deadlineNanos) {
         super(room, 0, deadlineNanos);
@@ -32,7 +30,7 @@ public final class SlotsCall extends Call<List<LogSlot>> {
         loop.onSlotsWanted(this);
     }
 
-    /** Answers. On the thread that owns the protocol. */
+    /** Completes the call. Runs on the thread that owns the replica. */
     public void look(Replica replica) {
         List<LogSlot> slots = new ArrayList<>();
         for (long slot = Math.max(1, replica.top() - count + 1); slot <= replica.top(); slot++) {

@@ -1,13 +1,11 @@
 /**
- * What is asked of a node: by its application, by clients, and by members that follow. Begin with {@link
+ * Handles requests to a node from its application, from clients and from followers. Start reading at {@link
  * dev.multipaxos.runtime.calls.PendingProposals}, then {@link dev.multipaxos.runtime.calls.Batcher} and {@link
  * dev.multipaxos.runtime.calls.PendingReads}.
- *
- * <p>What a caller owes:
- *
+ * <p>Callers must follow two rules:
  * <ul>
- *   <li>a call takes its {@code Room} before it is added, and gives it back when its end is told;
- *   <li>who takes a call out of a table ends it, exactly once.
+ * <li>A call acquires its {@code Room} budget before it is added, and releases it when its result is delivered.
+ * <li>Code that removes a call from a table must complete it, exactly once.
  * </ul>
  */
 @NullMarked

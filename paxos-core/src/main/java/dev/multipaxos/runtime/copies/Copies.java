@@ -18,35 +18,35 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * Compares what the members' state machines came to ({@code docs/decisions/0043-copies-that-differ.md}). Who has
- * another copy than a majority stops, and nobody else does. Each member judges itself alone; of others it says what it
- * sees. Owned by the event loop.
+ * Detects replica divergence by comparing the members' digests ({@code docs/decisions/0043-copies-that-differ.md}).
+ * Only a member that differs from a majority stops. Each member makes that decision for itself, and only reports the
+ * divergence of others. Owned by the event loop.
  */
 public final class Copies {
     private static final Logger LOG = NodeLog.of(Copies.class);
 
-    /** So many intervals are kept for members that are slower, or have not been heard. */
+    /** The number of intervals that are kept for members that lag or have not reported. */
     private static final int KEPT = 8;
 
-    /** The same is said again after an hour. */
+    /** The minimum interval between reports of the same divergence: one hour. */
     private static final long AGAIN_NANOS = 3_600_000_000_000L;
 
     private static final String CAUSES =
             "Either the memory of a machine is faulty, or the state machine does not depend on the log alone, but"
                     + " on a clock, random numbers or its machine (docs/guide/differing-copies.md)";
 
-    /** What the node does for it. */
+    /** The operations that the node provides. */
     public interface Host {
-        /** {@return the members that have a state, as far as is known} */
+        /** {@return the members that are not known to be witnesses} */
         Set<Integer> holders();
 
-        /** Tells all others that understand it. */
+        /** Sends a digest to all peers that support digests. */
         void say(CopyDigest digest);
 
-        /** The node must stop, and its storage must not be used again. */
+        /** Stops the node, and prevents its storage from being used again. */
         void stop(StorageRefused why);
 
-        /** Copies differ, and this node goes on. */
+        /** Reports a divergence that does not stop this node. */
         void differ(String what);
     }
 
@@ -63,10 +63,10 @@ public final class Copies {
         }
     }
 
-    /** Members that agree. */
+    /** Members that reported the same digest. */
     private record Camp(long value, List<Integer> nodes) {}
 
-    /** Members that do not. */
+    /** A disagreement between members. */
     private record Difference(Part part, Interval own, List<Camp> camps, Round round) {
 
         String text(int self) {
@@ -89,12 +89,12 @@ public final class Copies {
         }
     }
 
-    /** What was said of one interval. */
+    /** The digests that were reported for one interval. */
     private static final class Round {
         private final TreeMap<Integer, CopyDigest> said = new TreeMap<>();
         private @Nullable Interval own;
         private long ownNanos;
-        private boolean judged; // without waiting for anybody
+        private boolean judged; // no more digests are awaited
     }
 
     private final int self;
@@ -102,17 +102,14 @@ public final class Copies {
     private final long patienceNanos;
     private final Host host;
     private final TreeMap<Long, Round> rounds = new TreeMap<>(); // by the last slot of the interval
-    private final Set<Part> agreed = EnumSet.noneOf(Part.class); // with a majority, in this life
-    private final Map<String, Long> namedNanos = new HashMap<>(); // when it was logged who agrees with whom
+    private final Set<Part> agreed = EnumSet.noneOf(Part.class); // the parts that have matched a majority in this run
+    private final Map<String, Long> namedNanos = new HashMap<>(); // when each grouping of members was last logged
     private boolean stopping;
 
     /**
-     * Begins.
-     *
-     * @param self this node
-     * @param program what it runs
-     * @param patienceNanos how long members are waited for that say nothing
-     * @param host the node
+     * Creates the detector.
+     * @param program the fingerprint of the code that this node runs
+     * @param patienceNanos how long to wait for members that report no digest
      */
     public Copies(int self, Program program, long patienceNanos, Host host) {
         this.self = self;
@@ -121,7 +118,7 @@ public final class Copies {
         this.host = host;
     }
 
-    /** This node has executed an interval. */
+    /** Handles an interval that this node has executed. */
     public void onInterval(Interval interval, long nowNanos) {
         CopyDigest digest = interval.digest(program.id());
         host.say(digest);
@@ -131,17 +128,17 @@ public final class Copies {
         hear(self, digest, round, nowNanos);
     }
 
-    /** The state was set to a snapshot, which may have put equal things into another order, as a start does. */
+    /** Resets earlier agreement after a snapshot is restored, which like a restart may reorder equal state. */
     public void restored() {
         agreed.clear();
     }
 
-    /** Another member has. */
+    /** Handles another member's digest. */
     public void onSaid(int from, CopyDigest digest, long nowNanos) {
         hear(from, digest, round(digest.upTo()), nowNanos);
     }
 
-    /** Judges what has waited long enough. */
+    /** Evaluates the intervals whose wait has timed out. */
     public void sweep(long nowNanos) {
         for (Round round : rounds.values()) {
             if (!round.judged && round.own != null && nowNanos - round.ownNanos >= patienceNanos) {
@@ -197,7 +194,7 @@ public final class Copies {
             name(difference, "No majority agrees, so nobody stops", nowNanos);
         } else if (program.isKnown() && agreed.contains(part)) {
             stop(difference);
-        } else { // another life may encode the same otherwise: by an object's identity, or its machine's name
+        } else { // another run may encode equal state differently, for example by object identity or host name
             name(
                     difference,
                     "Node " + self + " goes on though most disagree with it, since "
@@ -208,7 +205,7 @@ public final class Copies {
         }
     }
 
-    /** {@return who agrees with whom, of those that run the same program} */
+    /** {@return the members that run the same program, grouped by digest} */
     private List<Camp> camps(Round round, Part part) {
         Map<Long, Camp> camps = new LinkedHashMap<>();
         round.said.forEach((node, digest) -> {
@@ -222,7 +219,7 @@ public final class Copies {
         return List.copyOf(camps.values());
     }
 
-    /** {@return those among whom are most of all members that have a state, whether they have been heard or not} */
+    /** {@return the group that holds a majority of all members with state, counting those that have not reported} */
     private @Nullable Camp majority(List<Camp> camps) {
         Set<Integer> holders = host.holders();
         for (Camp camp : camps) {

@@ -26,17 +26,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What a member runs. Where members run different programs their answers may be encoded differently, and neither is
- * wrong: a release need not have another version for that. So this looks at the classes themselves, and at that of
- * Java. What they are configured with it does not see.
- *
- * @param id another number for other classes, another Java, or another version of the application
- * @param isKnown whether the classes were found; if not, nothing may be concluded from equal ids
+ * A fingerprint of the code that a member runs. Members that run different code may encode equal results differently
+ * without either being wrong, and such a release need not change the application version. The fingerprint therefore
+ * covers the classes themselves and the Java version. It does not cover configuration.
+ * @param id a hash of the classes, the Java version and the application version
+ * @param isKnown whether the classes were found; if not, equal ids prove nothing
  */
 public record Program(long id, boolean isKnown) {
     private static final Logger LOG = LoggerFactory.getLogger(Program.class);
 
-    /** A directory with more files is not there for its classes alone. */
+    /** A directory with this many files is assumed to hold more than classes, and is not scanned. */
     private static final int FILES_MAX = 20_000;
 
     // The last record of a ZIP file (APPNOTE.TXT, 4.3.16), which a comment may follow.
@@ -46,17 +45,15 @@ public record Program(long id, boolean isKnown) {
     private static final int END_LIST_BYTES = 12;
     private static final int END_LIST_AT = 16;
 
-    /** A jar or directory, as it was at that time. */
+    /** A jar or directory, with its modification time. */
     private record Place(Path path, FileTime changed) {}
 
     private static final Map<Place, Long> READ = new ConcurrentHashMap<>();
 
     /**
-     * Finds out what this process runs. Reads the directories of all jars, once in a process.
-     *
+     * Computes the fingerprint of this process. The central directory of each jar is read once per process.
      * @param machine the class of the state machine
-     * @param version the application's version, as it says itself
-     * @return the program
+     * @param version the version that the application declares
      */
     public static Program of(Class<?> machine, int version) {
         String java = System.getProperty("java.runtime.version", "") + System.getProperty("java.vm.version", "");
@@ -81,8 +78,8 @@ public record Program(long id, boolean isKnown) {
     }
 
     /**
-     * The class path; what else the loaders look at, as in a server for applications; and where the state machine is in
-     * any case.
+     * Returns the class path, the other locations of the class loaders (as in an application server), and the location
+     * of the state machine's class.
      */
     private static Set<Path> paths(Class<?> machine) throws IOException, URISyntaxException {
         Set<Path> paths = new LinkedHashSet<>();
@@ -100,7 +97,7 @@ public record Program(long id, boolean isKnown) {
                 }
             }
         }
-        // A jar within a jar is called jar:file:/app.jar!/lib/inner.jar or the like; the outer one says what is in it.
+        // A nested jar has a URL such as jar:file:/app.jar!/lib/inner.jar. The outer jar's checksums cover it.
         String origin =
                 machine.getProtectionDomain().getCodeSource().getLocation().toString();
         Path home = Path.of(URI.create("file:" + origin.split("!", 2)[0].replaceFirst("^([a-z]+:)+", "")));
@@ -114,7 +111,7 @@ public record Program(long id, boolean isKnown) {
         }
     }
 
-    /** A jar ends with a list of what is in it, with checksums, and behind that it says where the list is. */
+    /** Hashes a jar's central directory, which lists the entries with their checksums. The end record locates it. */
     private static long ofJar(Path jar) throws IOException {
         try (FileChannel file = FileChannel.open(jar)) {
             ByteBuffer end = read(file, Math.max(0, file.size() - END_BYTES_MAX), END_BYTES_MAX);
@@ -127,7 +124,7 @@ public record Program(long id, boolean isKnown) {
                 }
             }
         }
-        return 0; // no jar, and Java passes over it, too
+        return 0; // not a jar; Java ignores it too
     }
 
     private static ByteBuffer read(FileChannel file, long position, int bytesMax) throws IOException {

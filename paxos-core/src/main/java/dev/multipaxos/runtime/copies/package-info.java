@@ -1,6 +1,6 @@
 /**
- * Whether the members' copies of the state are alike: {@link dev.multipaxos.runtime.copies.Copies}, and {@link
- * dev.multipaxos.runtime.copies.Program}, which says whose can be compared.
+ * Detects replica divergence. {@link dev.multipaxos.runtime.copies.Copies} compares the members' digests, and {@link
+ * dev.multipaxos.runtime.copies.Program} determines which members are comparable.
  */
 @NullMarked
 package dev.multipaxos.runtime.copies;

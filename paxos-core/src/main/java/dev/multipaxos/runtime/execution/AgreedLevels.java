@@ -8,8 +8,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * What all members can read, as the log says: a part of what is replicated, which only rises ({@code docs/guide/upgrading.md}). Changed by the
- * thread that executes, read by any.
+ * The feature levels that all members support, as recorded in the log. They are part of the replicated state and never
+ * decrease ({@code docs/guide/upgrading.md}). Written by the apply thread; any thread may read them.
  */
 public final class AgreedLevels {
 
@@ -22,27 +22,25 @@ public final class AgreedLevels {
     private Levels stored = Levels.NONE; // in the state machine's own store, if it has one
 
     /**
-     * Begins with what every version can read.
-     *
-     * @param node this node, for the text
-     * @param own what this node can read
+     * Starts with the levels that every version supports.
+     * @param node this node's id, for error messages
+     * @param own the levels that this node supports
      */
     public AgreedLevels(int node, Levels own) {
         this.node = node;
         this.own = own;
     }
 
-    /** {@return what all members can read, as far as this node has executed the log; any thread} */
+    /** {@return the agreed levels, as far as this node has executed the log} Any thread may call this. */
     public Levels now() {
         return agreed;
     }
 
     /**
-     * The log says so, or a snapshot, the state machine's own store, or what the cluster was founded with.
-     *
-     * @param where for the text
-     * @param levels what all members can read from there on
-     * @throws IllegalStateException if this node cannot, and must not execute what follows
+     * Raises the levels to those in the log, a snapshot, the state machine's own store or the bootstrap configuration.
+     * @param where the source of the levels, for the error message
+     * @param levels the levels that all members support from there on
+     * @throws IllegalStateException if this node does not support them, and so must not execute later slots
      */
     public void raise(String where, Levels levels) {
         check(where, levels);
@@ -50,11 +48,10 @@ public final class AgreedLevels {
     }
 
     /**
-     * Checks what this node is about to read.
-     *
-     * @param where for the text
-     * @param needed what it needs
-     * @throws IllegalStateException if this node can read less
+     * Checks that this node supports the data that it is about to read.
+     * @param where the source of the data, for the error message
+     * @param needed the levels that the data requires
+     * @throws IllegalStateException if this node does not support them
      */
     public void check(String where, Levels needed) {
         if (!own.covers(needed)) {
@@ -63,17 +60,17 @@ public final class AgreedLevels {
         }
     }
 
-    /** {@return whether this node can read what needs so much; any thread} */
+    /** {@return whether this node supports the given levels} Any thread may call this. */
     public boolean canRead(Levels needed) {
         return own.covers(needed);
     }
 
-    /** {@return what this node lacks to read that, as {@link #lack(Levels, Levels)}; any thread} */
+    /** {@return what this node lacks, as described by {@link #lack(Levels, Levels)}} Any thread may call this. */
     public String lack(Levels needed) {
         return lack(own, needed);
     }
 
-    /** As {@link #raise(String, Levels)}, for what a command says. */
+    /** Raises the levels to those in a command, like {@link #raise(String, Levels)}. */
     void raise(long slot, Bytes payload) {
         try {
             raise("Slot " + slot + " of the log", Levels.decode(payload));
@@ -83,11 +80,10 @@ public final class AgreedLevels {
     }
 
     /**
-     * Says what somebody lacks, and what to do about it.
-     *
-     * @param own what he can read; not all that is needed
-     * @param needed what he should
-     * @return the end of a sentence that begins with his name
+     * Describes what a node lacks, and how to fix that.
+     * @param own the levels that the node supports, which do not cover the required ones
+     * @param needed the required levels
+     * @return the end of a sentence whose subject is the node
      */
     public static String lack(Levels own, Levels needed) {
         List<String> lacks = new ArrayList<>();
@@ -114,7 +110,7 @@ public final class AgreedLevels {
 
     // ---- in a state machine's own store
 
-    /** Takes its own entry out of those that a store held; the others are returned. */
+    /** Restores the levels from a store's entries, and returns the remaining entries. */
     List<DurableStateMachine.Entry> restore(List<DurableStateMachine.Entry> entries) throws WireException {
         List<DurableStateMachine.Entry> others = new ArrayList<>(entries.size());
         for (DurableStateMachine.Entry entry : entries) {
@@ -134,7 +130,7 @@ public final class AgreedLevels {
         return stored.equals(agreed);
     }
 
-    /** Adds what the store does not hold yet to the entries that it is given. */
+    /** Adds the levels to the entries to be stored, unless the store already holds them. */
     List<DurableStateMachine.Entry> with(List<DurableStateMachine.Entry> changed) {
         if (areStored()) {
             return changed;
@@ -145,7 +141,7 @@ public final class AgreedLevels {
         return all;
     }
 
-    /** A store is replaced as a whole: it holds nothing until it is given all. */
+    /** Records that the store is being replaced, so the levels must be written again. */
     void forgetStored() {
         stored = Levels.NONE;
     }

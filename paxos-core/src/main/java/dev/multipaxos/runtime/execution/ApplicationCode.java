@@ -3,10 +3,13 @@ package dev.multipaxos.runtime.execution;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Tells from a thread's stack whether it is in the application's code: only that may keep a node from ending, and not for long. */
+/**
+ * Determines from a thread's stack whether it is running application code. Only such code is allowed to delay the
+ * shutdown of a node, and only briefly.
+ */
 public final class ApplicationCode {
 
-    /** What is between the application and a thread that sleeps or computes. */
+    /** The packages whose frames may lie above the application's when a thread sleeps or computes. */
     private static final List<String> JDK = List.of("java.", "javax.", "jdk.", "sun.", "com.sun.");
 
     private static final List<String> LIBRARY = List.of(
@@ -20,19 +23,19 @@ public final class ApplicationCode {
 
     private ApplicationCode() {}
 
-    /** {@return where in the application's code a thread is; null if it is at work for the library, or has ended} */
+    /** {@return the application frame that a thread is in; null if it is running library code or has ended} */
     public static @Nullable StackTraceElement where(Thread thread) {
         for (StackTraceElement frame : thread.getStackTrace()) {
             String type = frame.getClassName();
             if (type.equals(CallFuture.class.getName()) || JDK.stream().anyMatch(type::startsWith)) {
-                continue; // called by whoever is below
+                continue; // attributed to the calling frame
             }
             return LIBRARY.stream().anyMatch(type::startsWith) ? null : frame;
         }
         return null;
     }
 
-    /** {@return whether a thread has called {@link System#exit}: it does not come back, and waits for the shutdown hooks} */
+    /** {@return whether a thread is in {@link System#exit}, which waits for the shutdown hooks and never returns} */
     public static boolean isExiting(Thread thread) {
         for (StackTraceElement frame : thread.getStackTrace()) {
             if (frame.getClassName().equals("java.lang.Shutdown")) {
@@ -42,7 +45,7 @@ public final class ApplicationCode {
         return false;
     }
 
-    /** {@return whether a thread is in a method of a class, or in what that has called} */
+    /** {@return whether a thread's stack contains a method of the given class} */
     public static boolean isIn(Thread thread, Class<?> type) {
         for (StackTraceElement frame : thread.getStackTrace()) {
             if (frame.getClassName().equals(type.getName())) {

@@ -1,17 +1,17 @@
 package dev.multipaxos.runtime.execution;
 
-/** Those who wait for what is executed. Called by the thread that executes. */
+/** Delivers the results of executed commands to their callers. Called by the apply thread. */
 public interface Awaiting extends Outcomes {
 
-    /** What is told from now on ended in this slot. */
+    /** Sets the slot to which the following results belong. */
     void executes(long slot);
 
-    /** Slots are skipped, as a snapshot stands for them: how the commands in them have ended is not told. */
+    /** Reports that a snapshot has replaced some slots. The results of their commands are not delivered. */
     void skipped();
 
-    /** Nothing more comes for the moment: what was gathered is to leave. */
+    /** Sends the batched results, because no more are expected for now. */
     void flush();
 
-    /** {@return the last slot of which somebody has been told an outcome; any thread} */
+    /** {@return the last slot for which a result was delivered to a caller} Any thread may call this. */
     long answeredUpTo();
 }

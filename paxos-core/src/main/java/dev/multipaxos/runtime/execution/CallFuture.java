@@ -7,19 +7,17 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What an application gets for a call, and what it chains to that. To wait for it on the thread that will end it would never end:
- * that fails at once instead, and says what to do.
- *
- * @param <T> what is answered
+ * The future that a call returns to the application, and the type of the stages chained to it. Waiting for it on the
+ * thread that must complete it would deadlock, so such a wait fails immediately with an explanation.
+ * @param <T> the result type
  */
 public final class CallFuture<T> extends CompletableFuture<T> {
 
     private final BooleanSupplier endsHere;
 
     /**
-     * Makes one that is not done.
-     *
-     * @param endsHere whether the calling thread is the one that will end it
+     * Creates an incomplete future.
+     * @param endsHere returns whether the calling thread is the one that will complete it
      */
     public CallFuture(BooleanSupplier endsHere) {
         this.endsHere = endsHere;

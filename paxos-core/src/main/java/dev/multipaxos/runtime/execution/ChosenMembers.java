@@ -12,8 +12,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the log says of the members, as far as it is executed: a part of what is replicated, kept wherever the sessions are kept. Changed by the
- * thread that executes, read by any.
+ * The membership as of the last executed slot. It is part of the replicated state, and is stored wherever the sessions
+ * are. Written by the apply thread; any thread may read it.
  */
 public final class ChosenMembers {
 
@@ -25,9 +25,8 @@ public final class ChosenMembers {
     private Register stored; // in the state machine's own store, if it has one
 
     /**
-     * Begins with an empty log.
-     *
-     * @param founders the founding members
+     * Starts with the membership of an empty log.
+     * @param founders the initial members
      */
     public ChosenMembers(Configuration founders) {
         this.founded = Register.founded(founders);
@@ -36,10 +35,9 @@ public final class ChosenMembers {
     }
 
     /**
-     * The storage is founded anew ({@code docs/decisions/0032-founded-anew-until-it-has-voted.md}): the log is still empty, and the members
-     * are others than it said at first.
-     *
-     * @param founders the founding members after all
+     * Replaces the initial members when the bootstrap configuration is corrected, while the log is still empty ({@code
+     * docs/decisions/0032-founded-anew-until-it-has-voted.md}).
+     * @param founders the corrected initial members
      */
     public void foundAnew(Configuration founders) {
         founded = Register.founded(founders);
@@ -47,18 +45,18 @@ public final class ChosenMembers {
         stored = founded;
     }
 
-    /** {@return what the log says, as far as this node has executed it; any thread} */
+    /** {@return the membership as of the last executed slot} Any thread may call this. */
     public Register now() {
         return now;
     }
 
-    /** {@return what a snapshot has to say; null where the members are the founders} */
+    /** {@return the membership to write to a snapshot; null if it is still the initial one} */
     @Nullable
     Register changed() {
         return now.version() == 0 ? null : now;
     }
 
-    /** A value is executed. {@return whether it is one that changes members, whatever it did} */
+    /** Applies an executed value. Returns whether it is a membership value, even if it had no effect. */
     boolean read(long slot, Value value) {
         boolean concerned = value instanceof Value.Reconfigure || value instanceof Value.Settled;
         if (concerned) {
@@ -67,14 +65,14 @@ public final class ChosenMembers {
         return concerned;
     }
 
-    /** A snapshot says so; null: the members are the founders. */
+    /** Restores the membership from a snapshot; null means the initial members. */
     void restore(@Nullable Register register) {
         now = register == null ? founded : register;
     }
 
     // ---- in a state machine's own store
 
-    /** Takes its own entry out of those that a store held; the others are returned. */
+    /** Restores the membership from a store's entries, and returns the remaining entries. */
     List<DurableStateMachine.Entry> restore(List<DurableStateMachine.Entry> entries) throws WireException {
         List<DurableStateMachine.Entry> others = new ArrayList<>(entries.size());
         for (DurableStateMachine.Entry entry : entries) {
@@ -89,7 +87,7 @@ public final class ChosenMembers {
         return others;
     }
 
-    /** Adds what the store does not hold yet to the entries that it is given. */
+    /** Adds the membership to the entries to be stored, unless the store already holds it. */
     List<DurableStateMachine.Entry> with(List<DurableStateMachine.Entry> changed) {
         Register register = now;
         if (stored.equals(register)) {
@@ -101,7 +99,7 @@ public final class ChosenMembers {
         return all;
     }
 
-    /** A store is replaced as a whole: it holds nothing until it is given all. */
+    /** Records that the store is being replaced, so the membership must be written again. */
     void forgetStored() {
         stored = founded;
     }

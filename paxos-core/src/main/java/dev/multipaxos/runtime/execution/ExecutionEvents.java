@@ -3,33 +3,33 @@ package dev.multipaxos.runtime.execution;
 import dev.multipaxos.spi.SnapshotStore;
 import java.util.List;
 
-/** What the event loop hears of the state machine. Its thread. */
+/** The events that the apply thread delivers to the event loop. All methods run on the loop's thread. */
 public interface ExecutionEvents {
 
-    /** A read was run, and must not be answered with what it found. */
+    /** Reports a read that has run, but whose result must not be returned. */
     void onNotAnswered(ReadTask read);
 
-    /** Such sessions were open behind the slot that was executed last. */
+    /** Reports the sessions that were open after the last executed slot. */
     void onOpenSessions(List<Long> ids);
 
-    /** An interval of the log has ended, and this is what it came to. */
+    /** Reports the digest of a completed interval of the log. */
     void onInterval(Interval interval);
 
-    /** The state machine's own store cannot lose this slot any more. */
+    /** Reports that a slot is durable in the state machine's own store. */
     void onStored(long slot);
 
-    /** No state was captured: there is a snapshot of all that is executed. */
+    /** Reports that no state was captured, because a snapshot already covers all executed slots. */
     void onUnchanged(long slot);
 
-    /** No state was captured: the state machine has failed over it. */
+    /** Reports that the state machine failed to capture its state. */
     void onNotCaptured(long slot, RuntimeException why);
 
-    /** The state machine was set to a member's snapshot, or to one of this node's own. */
+    /** Reports that the state machine was restored from a snapshot, this node's or another member's. */
     void onInstalled(SnapshotRestorer.Restored snapshot);
 
-    /** A witness keeps a member's snapshot, which stands for the log up to its end. */
+    /** Reports that a witness has stored a member's snapshot, which replaces the log up to its slot. */
     void onKept(SnapshotRestorer.Restored snapshot);
 
-    /** A snapshot was not restored: it is not needed any more, or cannot be read. Nothing was changed. */
+    /** Reports that a snapshot was not restored, because it is obsolete or unreadable. Nothing was changed. */
     void onNotInstalled(SnapshotStore.Id id);
 }

@@ -8,21 +8,20 @@ import java.util.List;
 import java.util.OptionalLong;
 
 /**
- * What the state machine of this node came to in an interval of the log.
- *
+ * The digests of this node's results and state for one interval of the log.
  * @param from the first slot
  * @param upTo the last slot
- * @param commands whose answers are summed up; 0 if this node has not executed all of them
- * @param answers the sum over these answers
- * @param marks the last 2 bytes of the sum behind every so-manieth answer
- * @param marked which commands these were, in the same order
- * @param state the digest of the state behind the interval, if the application has one
+ * @param commands the number of hashed results; 0 if this node has not executed all of the commands
+ * @param answers the hash of these results
+ * @param marks the low 2 bytes of the running hash, sampled at a fixed distance in commands
+ * @param marked the sampled commands, in the same order
+ * @param state the digest of the state after the interval, if the application provides one
  */
 public record Interval(
         long from, long upTo, long commands, long answers, Bytes marks, List<Answered> marked, OptionalLong state)
         implements Mail<ExecutionEvents> {
 
-    /** Where a command was answered. */
+    /** Identifies an executed command. */
     record Answered(long slot, long session, long sequence) {
         @Override
         public String toString() {
@@ -36,20 +35,17 @@ public record Interval(
     }
 
     /**
-     * Says it to other members.
-     *
-     * @param program what this node runs
-     * @return the message
+     * Builds the message that reports these digests to other members.
+     * @param program the fingerprint of the code that this node runs
      */
     public Edge.CopyDigest digest(long program) {
         return new Edge.CopyDigest(upTo, program, commands, answers, marks, state);
     }
 
     /**
-     * Finds the first command that was answered otherwise elsewhere, as far as the marks can tell.
-     *
-     * @param theirs what another member says of this interval, whose answers are others
-     * @return which, for people
+     * Finds the first command whose result differs on another member, as precisely as the marks allow.
+     * @param theirs the other member's differing digest of this interval
+     * @return a human-readable description of the command or the range of commands
      */
     public String firstOther(Edge.CopyDigest theirs) {
         if (theirs.commands() != commands || theirs.marks().length() != marks.length()) {

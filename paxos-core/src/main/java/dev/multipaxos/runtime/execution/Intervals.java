@@ -14,16 +14,15 @@ import java.util.stream.IntStream;
 import org.slf4j.Logger;
 
 /**
- * Sums up what the state machine comes to, one interval of the log after the other, so that members can compare their
- * copies ({@code docs/decisions/0043-copies-that-differ.md}). Where one ends follows from log time, and so is the same
- * on every member.
- *
- * <p>Owned by the thread that executes.
+ * Computes digests of the state machine's results and state for each interval of the log, so that members can detect
+ * divergence ({@code docs/decisions/0043-copies-that-differ.md}). Interval boundaries follow from log time, and so are
+ * the same on every member.
+ * <p>Owned by the apply thread.
  */
 public final class Intervals {
     private static final Logger LOG = NodeLog.of(Intervals.class);
 
-    /** A number for each byte, always the same. */
+    /** A fixed hash for each byte value. */
     private static final long[] NUMBERS = new long[256];
 
     static {
@@ -33,8 +32,8 @@ public final class Intervals {
     }
 
     /**
-     * Of the time of its thread the application's digest takes no more than one part in so many: a member that lags
-     * goes on.
+     * The application's digest may use at most 1 / {@code DIGEST_SHARE} of the apply thread's time, so that a lagging
+     * member still makes progress.
      */
     private static final int DIGEST_SHARE = 10;
 
@@ -43,7 +42,7 @@ public final class Intervals {
     private final TimeSource time;
     private final Consumer<Interval> ended;
 
-    private boolean isWhole; // everything since the first slot was executed here
+    private boolean isWhole; // this node has executed every slot of the current interval
     private long from;
     private long commands;
     private long answers;
@@ -61,12 +60,10 @@ public final class Intervals {
     private boolean complained;
 
     /**
-     * Begins. The interval that is under way is left out.
-     *
-     * @param machine the state machine
-     * @param millis how long an interval is, in log time
-     * @param time says how long the application takes
-     * @param ended is told what an interval came to
+     * Creates the accumulator. The results of the interval that is already in progress are not compared.
+     * @param millis the length of an interval, in log time
+     * @param time measures the duration of the application's digest
+     * @param ended receives each completed interval
      */
     public Intervals(StateMachine<?, ?> machine, long millis, TimeSource time, Consumer<Interval> ended) {
         this.machine = machine;
@@ -76,12 +73,12 @@ public final class Intervals {
         this.digestedNanos = time.nanoTime();
     }
 
-    /** {@return whether a batch with this stamp begins another interval} */
+    /** {@return whether a batch with this timestamp begins a new interval} */
     boolean endBefore(long logTimeMillis, long stampMillis) {
         return stampMillis > logTimeMillis && stampMillis / millis != logTimeMillis / millis;
     }
 
-    /** The slot behind this place begins another interval. */
+    /** Ends the current interval at the given position. The next slot begins a new one. */
     void end(StateMachine.Context last) {
         OptionalLong state = last.slot() == 0 ? OptionalLong.empty() : digest(last);
         boolean saysAnswers = isWhole && commands > 0;
@@ -108,7 +105,7 @@ public final class Intervals {
         isWhole = false;
     }
 
-    /** A command was executed. */
+    /** Adds the result of an executed command. */
     void answered(long slot, long session, long sequence, Bytes answer) {
         answers = mix(answers + slot + content(answer));
         commands++;
@@ -145,8 +142,7 @@ public final class Intervals {
     }
 
     /**
-     * Keeps fewer marks, by which the first answer that differs is found. Before the first command.
-     *
+     * Lowers the number of marks, which locate the first differing result. Call it before the first command.
      * @param most a power of two, at least 2; the same on every member
      */
     public void keepMarks(int most) {
@@ -154,8 +150,8 @@ public final class Intervals {
     }
 
     /**
-     * The order of the bytes makes no difference: what {@code Set.of} or a map of enums holds is encoded in another
-     * order in each process, and is the same answer. No bit can flip without being seen.
+     * Hashes a result regardless of the order of its bytes, because the elements of a {@code Set.of} or a map of enums
+     * are encoded in a different order in each process. Any single flipped bit changes the hash.
      */
     private static long content(Bytes answer) {
         byte[] array = answer.array();
@@ -188,7 +184,7 @@ public final class Intervals {
                 .toList();
     }
 
-    /** What the application throws here costs a comparison, and is no reason to stop. */
+    /** An exception from the application skips one comparison, and does not stop the node. */
     private OptionalLong digest(StateMachine.Context at) {
         long begun = time.nanoTime();
         if (begun - digestedNanos < (DIGEST_SHARE - 1) * digestNanos) {

@@ -9,15 +9,15 @@ import java.io.InputStream;
 import java.io.OutputStream;
 
 /**
- * What a witness has in place of a state machine ({@code docs/internals/membership.md} §5). Commands of any kind are executed to nothing, and
- * snapshots of other members are kept as they are.
+ * The state machine of a witness ({@code docs/internals/membership.md} §5). Commands have no effect, and the snapshots
+ * of other members are stored unchanged.
  */
 public final class NoState implements StateMachine<Void, Void>, Stateless {
 
     private static final String WHY =
             "this node is a witness: it votes and keeps the log, and has no state. Ask another member";
 
-    /** How commands and answers are read and written here: not at all. */
+    /** A codec that neither encodes nor decodes any content. */
     public static final Codec<Void> CODEC = new Codec<>() {
         @Override
         public Bytes encode(Void value) {
@@ -30,14 +30,14 @@ public final class NoState implements StateMachine<Void, Void>, Stateless {
         }
 
         @Override
-        @SuppressWarnings("NullAway") // there is nothing else
+        @SuppressWarnings("NullAway") // null is the only Void
         public Void decode(Bytes bytes) {
             return null;
         }
     };
 
     @Override
-    @SuppressWarnings("NullAway") // there is nothing else
+    @SuppressWarnings("NullAway") // null is the only Void
     public Void apply(Context at, Void command) {
         return null;
     }

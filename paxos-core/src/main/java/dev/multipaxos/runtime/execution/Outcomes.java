@@ -4,19 +4,17 @@ import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.wire.ClientMessage.Status;
 import dev.multipaxos.wire.CommandReader;
 
-/** Is told how each executed command ended, in log order, on the thread that executes. */
+/** Receives the result of each executed command, in log order, on the thread that executes it. */
 @FunctionalInterface
 public interface Outcomes {
 
-    /** Tells nobody: what a journal that is replayed says. */
+    /** Discards all results. Used while the journal is replayed. */
     Outcomes NONE = (command, status, answer) -> {};
 
     /**
-     * A command has ended.
-     *
-     * @param command stands at the command, and moves on when this returns
-     * @param status how
-     * @param answer the state machine's answer; for a session that was opened its id, 8 bytes
+     * Handles the result of a command.
+     * @param command a reader positioned at the command; it advances when this method returns
+     * @param answer the state machine's result, or the 8-byte id of a session that was opened
      */
     void ended(CommandReader command, Status status, Bytes answer);
 }

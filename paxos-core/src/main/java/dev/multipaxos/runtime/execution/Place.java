@@ -4,7 +4,8 @@ import dev.multipaxos.StateMachine;
 import java.time.Instant;
 
 /**
- * A place in the log. One serves all commands of a slot, since an object for each would cost more than the sessions do.
+ * A position in the log. All commands of a slot share one instance, because an allocation per command would cost more
+ * than the session bookkeeping.
  */
 final class Place implements StateMachine.Context {
 

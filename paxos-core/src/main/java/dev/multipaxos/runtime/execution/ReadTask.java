@@ -4,34 +4,32 @@ import dev.multipaxos.StateMachine;
 import dev.multipaxos.wire.ReadTerms;
 import java.util.function.BooleanSupplier;
 
-/** A read on its way: gets a slot from the leader, then runs on the apply thread once that is executed. */
+/** A pending read. It gets a read index from the leader, and runs on the apply thread once that slot is executed. */
 public interface ReadTask {
 
-    /** {@return when it is given up, on the clock of {@link System#nanoTime}} */
+    /** {@return the deadline, on the clock of {@link System#nanoTime}} */
     long deadlineNanos();
 
-    /** {@return whether nobody waits for it any more} */
+    /** {@return whether the read has completed or was abandoned} */
     boolean isOver();
 
     /**
-     * Gives it up because the deadline has passed. Loop.
-     *
-     * @param why what it waited for, for people
+     * Fails the read because its deadline has passed. Called by the event loop.
+     * @param why a human-readable description of what the read was waiting for
      */
     void expire(String why);
 
-    /** Gives it up. Loop. */
+    /** Fails the read. Called by the event loop. */
     void fail(Throwable cause);
 
-    /** {@return how fresh it must be} */
+    /** {@return the freshness that the read requires} */
     ReadTerms terms();
 
     /**
-     * Runs it. Apply thread.
-     *
-     * @param at what was executed last
-     * @param mayAnswer is asked behind the query, before its answer is given
-     * @return false if it may not be, and the read is to be asked again
+     * Runs the read on the apply thread.
+     * @param at the last executed position
+     * @param mayAnswer checked after the query, before its result is returned
+     * @return false if the result must not be returned, and the read must be retried
      */
     boolean run(StateMachine.Context at, BooleanSupplier mayAnswer);
 }

@@ -3,8 +3,8 @@ package dev.multipaxos.runtime.execution;
 import java.util.Objects;
 
 /**
- * Says what is likely when the application's code lacks a class while it runs. Java loads a class when it is first used, from the jar
- * that is there by then: a build or a deployment may have written another one in its place.
+ * Explains a missing class in application code at run time. Java loads a class at its first use from the jar that
+ * exists then, and a build or deployment may have replaced that jar.
  */
 public final class ReplacedJar {
 
@@ -14,17 +14,16 @@ public final class ReplacedJar {
     private ReplacedJar() {}
 
     /**
-     * Tells what to try before anything else.
-     *
-     * @param thrown by a state machine, a codec or a snapshot
-     * @return a sentence and a space; empty if no class is missing
+     * Suggests the first remedy to try.
+     * @param thrown the failure of a state machine, a codec or a snapshot
+     * @return a sentence followed by a space; empty if no class is missing
      */
     public static String remedy(Throwable thrown) {
         Throwable lacking = thrown instanceof ExceptionInInitializerError ? thrown.getCause() : thrown;
         return lacking instanceof LinkageError ? REMEDY : "";
     }
 
-    /** {@return what a message says of a failure: what to try before anything else if a class is missing; else what it says itself} */
+    /** {@return the text for a failure: the remedy and the failure if a class is missing, otherwise its own message} */
     public static String reason(Throwable thrown) {
         String remedy = remedy(thrown);
         return remedy.isEmpty() ? Objects.requireNonNullElse(thrown.getMessage(), thrown.toString()) : remedy + thrown;

@@ -8,11 +8,10 @@ public interface SlotExecution {
 
     /**
      * Executes a slot.
-     *
-     * @param slot the slot, one more than that before
+     * @param slot the slot, which directly follows the previous one
      * @param value its chosen value
-     * @param outcomes is told how each command ended
-     * @throws IllegalStateException if the value cannot be read or the state machine throws, naming slot and command
+     * @param outcomes receives the result of each command
+     * @throws IllegalStateException if the value cannot be read or the state machine throws; it names slot and command
      */
     void execute(long slot, Value value, Outcomes outcomes);
 }

@@ -16,32 +16,28 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * Sets what is replicated to a stored snapshot. All of it is read twice: once to be sure of it, and only then by the state
- * machine, which so never sees a byte of a damaged one. Used by whoever executes.
- *
- * @param store where the snapshot is
- * @param founding who decides; the snapshot must say so too
- * @param execution what is set
+ * Restores the replicated state from a stored snapshot. The snapshot is read twice: first to verify it, and then by the
+ * state machine, which therefore never sees corrupt data. Used by the thread that executes the log.
+ * @param store the store that holds the snapshot
+ * @param founding the bootstrap configuration, which the snapshot must match
+ * @param execution the state to restore
  */
 public record SnapshotRestorer(SnapshotStore store, FoundingRecord founding, Execution<?, ?> execution) {
     private static final Logger LOG = NodeLog.of(SnapshotRestorer.class);
 
     /**
-     * What the state machine was set to.
-     *
-     * @param header what the snapshot begins with
-     * @param unreadBytes how many bytes at its end the state machine did not want
+     * A restored snapshot.
+     * @param unreadBytes the number of trailing bytes that the state machine did not read
      */
     public record Restored(SnapshotPart.Header header, long unreadBytes) {}
 
     /**
-     * Verifies a snapshot and restores it. It counts from then on, since the log may lack what it stands for.
-     *
-     * @param id which
-     * @return what the state machine was set to
-     * @throws StorageException if it is not there, damaged, or makes no sense; nothing was changed
-     * @throws IllegalStateException if this node cannot read what the cluster has gone on to; nothing was changed. Or if the state machine failed over it: it is neither what it was nor what the snapshot says
-     * @throws UncheckedIOException if the disk failed while the state machine was reading, or then; likewise
+     * Verifies and restores a snapshot, and then promotes it, because the log may lack the slots that it covers.
+     * @throws StorageException if the snapshot is missing, corrupt or invalid; nothing was changed
+     * @throws IllegalStateException if this node does not support the snapshot's levels, in which case nothing was
+     *     changed; or if the state machine failed to restore it, which leaves the state undefined
+     * @throws UncheckedIOException if the disk failed while or after the state machine read the snapshot; the state is
+     *     undefined
      */
     public Restored restore(SnapshotStore.Id id) throws StorageException {
         Restored restored = tryOut(id, () -> true);
@@ -50,11 +46,9 @@ public record SnapshotRestorer(SnapshotStore store, FoundingRecord founding, Exe
     }
 
     /**
-     * Verifies a snapshot, which counts from then on, and restores nothing.
-     *
-     * @param id which
-     * @return what it begins with
-     * @throws StorageException if it is not there, damaged, or makes no sense; nothing was changed
+     * Verifies and promotes a snapshot without restoring it.
+     * @return the snapshot's header
+     * @throws StorageException if the snapshot is missing, corrupt or invalid; nothing was changed
      */
     Restored keep(SnapshotStore.Id id) throws StorageException {
         try (SnapshotStore.Reader reader = open(id)) {
@@ -69,7 +63,7 @@ public record SnapshotRestorer(SnapshotStore store, FoundingRecord founding, Exe
         }
     }
 
-    /** Says that a snapshot counts to which the state machine was set. */
+    /** Promotes a snapshot from which the state machine was restored. */
     public void settle(SnapshotStore.Id id) {
         try {
             store.settle(id);
@@ -83,12 +77,11 @@ public record SnapshotRestorer(SnapshotStore store, FoundingRecord founding, Exe
     }
 
     /**
-     * Verifies a snapshot and restores it; it stays on trial if it is. One that the state machine fails over is dismissed.
-     *
-     * @param id which
-     * @param dispensable whether the next start does without it, if it is on trial; asked when the state machine has failed over it
-     * @return what the state machine was set to
-     * @throws StorageException as {@link #restore}
+     * Verifies and restores a snapshot without promoting it. If the state machine fails, a dispensable snapshot is
+     * discarded.
+     * @param dispensable returns whether the next start can do without the unpromoted snapshot; called after the state
+     *     machine has failed
+     * @throws StorageException for the same reasons as {@link #restore}
      */
     public Restored tryOut(SnapshotStore.Id id, BooleanSupplier dispensable) throws StorageException {
         try (SnapshotStore.Reader reader = open(id)) {
@@ -132,7 +125,7 @@ public record SnapshotRestorer(SnapshotStore store, FoundingRecord founding, Exe
                     LOG.error("{}", refusal.getMessage());
                     throw error;
                 }
-                throw refusal; // also if what was taken for a length asked for more memory than there is
+                throw refusal; // also if a misread length exhausted the memory
             }
             String message = "the state machine has read only a part of the snapshot of slot " + header.slot()
                     + ", as the disk failed: " + failure.getMessage() + ". Start the node again";
@@ -140,7 +133,7 @@ public record SnapshotRestorer(SnapshotStore store, FoundingRecord founding, Exe
         }
     }
 
-    /** What this throws must not hide that the state machine is half set. The snapshot may still be on trial then. */
+    /** A failure here must not mask that the state machine is partly restored. The snapshot may remain unverified. */
     private boolean dismiss(SnapshotStore.Id id) {
         try {
             return store.dismiss(id, true);
@@ -171,11 +164,8 @@ public record SnapshotRestorer(SnapshotStore store, FoundingRecord founding, Exe
     }
 
     /**
-     * Reads the newest snapshot that counts from end to end: only then may another one go because this is there.
-     *
-     * @param store where it is
-     * @param group of which group
-     * @return its slot; 0 if there is none, or not all of it can be read
+     * Verifies the newest promoted snapshot from end to end. Only then may another snapshot be deleted in its favor.
+     * @return its slot; 0 if there is none, or if it cannot be read completely
      */
     public static long soundUpTo(SnapshotStore store, int group) {
         try {

@@ -1,4 +1,6 @@
 package dev.multipaxos.runtime.execution;
 
-/** Marks what a witness executes in place of a state machine: the node takes no snapshots of it, keeps those of others, and never leads. */
+/**
+ * Marks the state machine of a witness. Such a node takes no snapshots, stores those of other members, and never leads.
+ */
 public interface Stateless {}

@@ -1,8 +1,9 @@
 /**
- * The replicated state: executes chosen slots, answers reads, captures the state and restores it. Begin with {@link
- * dev.multipaxos.runtime.execution.Execution}, then {@link dev.multipaxos.runtime.execution.Applier}, the thread that runs it.
- *
- * <p>What a caller owes: slots in their order, each once; and nothing but the apply thread touches the state machine once the node runs.
+ * The replicated state: executes chosen slots, serves reads, and captures and restores snapshots. Start reading at
+ * {@link dev.multipaxos.runtime.execution.Execution}, then {@link dev.multipaxos.runtime.execution.Applier}, the thread
+ * that runs it.
+ * <p>Callers must pass each slot exactly once, in order. Once the node runs, only the apply thread may access the state
+ * machine.
  */
 @NullMarked
 package dev.multipaxos.runtime.execution;

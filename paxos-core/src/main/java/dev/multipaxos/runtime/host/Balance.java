@@ -10,25 +10,26 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Hands groups over to hosts that have less to lead, or that were wished for. Looks at all groups once a second. Owned
- * by the loop.
+ * Transfers the leadership of groups to hosts that have less load or are the preferred leader. It examines all groups
+ * once a second. Owned by the loop.
  */
 final class Balance {
 
     private static final int HAND_OVERS_MAX = 100;
 
-    /**
-     * A host gets groups only while its load is below this part of the giver's, so that they do not go back and forth.
-     */
+    /** A host receives groups only while its load is below this fraction of the sender's, which prevents flapping. */
     private static final double MARGIN = 0.8;
 
-    /** So many times T a host must have been in touch before it is given any group. */
+    /** The number of election timeouts for which a host must have been reachable before it receives a group. */
     private static final int STEADY_ELECTIONS = 8;
 
-    /** So many times T a leader keeps its group, unless another one is preferred. */
+    /** The number of election timeouts for which a leader keeps its group, unless another leader is preferred. */
     private static final int STAY_ELECTIONS = 40;
 
-    /** What others say of their load is up to a second old, so load that comes to all at once looks uneven at first. */
+    /**
+     * The number of consecutive checks that must find an imbalance. Peers' load reports are up to a second old, so load
+     * that reaches all hosts at the same time looks uneven at first.
+     */
     private static final int UNEVEN_LOOKS = 3;
 
     private static final long LEADERLESS_NANOS = 5_000_000_000L;
@@ -45,7 +46,7 @@ final class Balance {
         this.electionNanos = host.timing().election().toNanos();
     }
 
-    /** {@return what the groups weigh that this host leads} */
+    /** {@return the total weight of the groups that this host leads} */
     long load() {
         return load;
     }

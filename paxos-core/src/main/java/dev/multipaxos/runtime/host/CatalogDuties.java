@@ -19,8 +19,8 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /**
- * Drives the catalog's node, and does what a host owes to the catalog: becomes a member, says that it has started,
- * reports what is done, and lets retired hosts go. Whatever stops that node stops the host. Owned by the loop.
+ * Drives the catalog's node and performs the host's catalog duties: it joins as a member, announces its start, reports
+ * completed work, and removes retired hosts. If the catalog's node stops, the host stops. Owned by the loop.
  */
 final class CatalogDuties implements Tenant {
 
@@ -34,7 +34,7 @@ final class CatalogDuties implements Tenant {
     private final ArrayDeque<CatalogCommand> reports = new ArrayDeque<>();
     private volatile boolean rung = true;
     private int reporting;
-    private String refusal = ""; // of the last change of the hosts
+    private String refusal = ""; // why the last change of the hosts failed
     private boolean hasAnnounced;
     private boolean isCurrent;
     private @Nullable MembershipChange change;
@@ -63,7 +63,7 @@ final class CatalogDuties implements Tenant {
         }
     }
 
-    /** Has the catalog execute a command, however long that takes. */
+    /** Submits a command to the catalog, and retries until it is executed. */
     void report(CatalogCommand command) {
         reports.add(command);
     }
@@ -89,7 +89,7 @@ final class CatalogDuties implements Tenant {
         }
     }
 
-    /** Once a heartbeat. */
+    /** Runs the periodic checks, once per heartbeat. */
     void look() {
         Register register = node.replica().register();
         if (register.isMember(host.self()) && !hasAnnounced) {
@@ -135,7 +135,10 @@ final class CatalogDuties implements Tenant {
                 host.self(), node.identity().storageId(), types, host.settings().groupsMax(), false)));
     }
 
-    /** The journal is swept. A vote that came to nothing would hold its segment until a command takes that slot. */
+    /**
+     * Handles a compaction of the journal. A vote that was never chosen would retain its segment until a command fills
+     * that slot.
+     */
     void onSweep() {
         if (isCurrent && reporting == 0 && node.replica().top() > node.replica().chosenUpTo()) {
             announce();

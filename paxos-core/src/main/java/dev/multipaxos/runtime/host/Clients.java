@@ -23,20 +23,20 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Tells clients where groups are, and hands their calls to the groups' nodes, which serve them. Owned by the loop. */
+/** Locates groups for clients, and routes client calls to the groups' nodes. Owned by the loop. */
 final class Clients {
     private static final Logger LOG = LoggerFactory.getLogger(Clients.class);
 
-    /** So many questions wait for the catalog. Further ones are dropped, and their clients ask again. */
+    /** The maximum number of lookups that wait for the catalog. Further ones are dropped, and their clients retry. */
     private static final int DOUBTS_MAX = 16_384;
 
-    /** A question for a name that the catalog here does not have. */
+    /** A lookup of a name that is not in the local catalog. */
     private record Doubt(long connection, ClientMessage.Locate question) {}
 
     private final HostParts host;
     private final Groups groups;
 
-    // These two hold the same pairs: a group that runs, and a connection that its node knows.
+    // These maps index the same pairs: a running group, and a connection that its node knows.
     private final Map<Long, Set<HostedGroup<?, ?, ?>>> called = new HashMap<>();
     private final Map<HostedGroup<?, ?, ?>, Set<Long>> callers = new HashMap<>();
 
@@ -90,7 +90,9 @@ final class Clients {
         open.node().gate().onBurstEnd();
     }
 
-    /** A node would also change its members for a client, but those of a group are the catalog's affair. */
+    /**
+     * Rejects other requests: a node would change its members for a client, but the catalog manages those of a group.
+     */
     private static long idOfCall(ClientMessage message) throws WireException {
         if (message instanceof ClientMessage.Submit submit) {
             return submit.id();
@@ -100,7 +102,7 @@ final class Clients {
         throw new WireException("the groups of a host take only commands and queries", null);
     }
 
-    /** Answers as a member that knows no leader, so that the client asks anew where the group is. */
+    /** Responds like a member that knows no leader, so that the client looks up the group again. */
     private void sendAway(long connection, int group, long call) {
         Bytes refusal = ClientCodec.head(new ClientMessage.NotLeader(call, 0, Map.of()));
         send(connection, new ClientMessage.Routed(group, refusal));
@@ -123,7 +125,7 @@ final class Clients {
         }
     }
 
-    /** A group has failed, moved away or was removed. Its clients must not wait for its answers. */
+    /** Redirects the clients of a group that has failed, moved or been removed, so that they stop waiting for it. */
     void onStopped(HostedGroup<?, ?, ?> group) {
         for (long connection : callers.getOrDefault(group, Set.of())) {
             remove(called, connection, group);
@@ -143,7 +145,7 @@ final class Clients {
         return true;
     }
 
-    // ---- where groups are
+    // ---- group lookup
 
     /** The catalog here may lag, so only a linearizable read of it shows that there is no such group. */
     private void onLocate(long connection, ClientMessage.Locate question) {
@@ -156,7 +158,7 @@ final class Clients {
         }
     }
 
-    /** One read serves all who have asked before it, so that clients cannot use up the catalog's room for calls. */
+    /** One read serves all earlier lookups, so that clients cannot exhaust the catalog's budget for calls. */
     private void readCatalog() {
         if (readsCatalog || doubts.isEmpty()) {
             return;
@@ -183,7 +185,7 @@ final class Clients {
         readCatalog();
     }
 
-    /** What has stopped a group is not told: any client may ask, and a cause may quote the state. */
+    /** Omits the cause of a group's failure, because any client may ask and the cause may quote the state. */
     private ClientMessage.Located locate(ClientMessage.Locate question) {
         GroupEntry entry = host.catalog().group(question.name());
         if (entry == null || entry.ending()) {

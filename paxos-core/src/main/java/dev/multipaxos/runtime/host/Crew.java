@@ -9,10 +9,13 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** Threads that do one kind of work for all groups, which take turns. Thread-safe, but for what is the loop's. */
+/**
+ * A pool of threads that does one kind of work for all groups in turn. Thread-safe, except for the methods that only
+ * the loop may call.
+ */
 public final class Crew implements Job {
 
-    /** That work of one group. One thread at a time does it, not always the same one. */
+    /** The work of one group. It runs on one thread at a time, but not always on the same one. */
     final class Task {
         private final Tenant group;
         private final Work work;
@@ -23,14 +26,14 @@ public final class Crew implements Job {
             this.work = work;
         }
 
-        /** Has it done after the next {@link Crew#push}. Loop only. */
+        /** Schedules the task to run after the next {@link Crew#push}. Only the loop may call this. */
         void say() {
             if (wishes.getAndIncrement() == 0) {
                 said.add(this);
             }
         }
 
-        /** Has it done soon. */
+        /** Schedules the task immediately. */
         void wish() {
             if (wishes.getAndIncrement() == 0) {
                 add(this);
@@ -46,7 +49,7 @@ public final class Crew implements Job {
                 group.failed(thrown);
             } finally {
                 NodeLog.speakFor(null);
-                Thread.interrupted(); // the application may have left it set, and the next file would be closed by it
+                Thread.interrupted(); // an interrupt left by the application would close the next file channel
             }
             if (wishes.addAndGet(-served) > 0) {
                 add(this);
@@ -54,7 +57,7 @@ public final class Crew implements Job {
         }
     }
 
-    /** What a task does each time; whatever it throws stops its group. */
+    /** The body of a task. Any exception stops the task's group. */
     interface Work {
         void run() throws Exception;
     }
@@ -62,7 +65,7 @@ public final class Crew implements Job {
     private final String name;
     private final boolean runsApplicationCode;
     private final Predicate<Thread> mayTouchStorage;
-    private final List<Task> said = new ArrayList<>(); // the loop's
+    private final List<Task> said = new ArrayList<>(); // owned by the loop
     private final ArrayDeque<Task> queue = new ArrayDeque<>(); // guarded by this
     private boolean finished; // guarded by this
 
@@ -84,7 +87,7 @@ public final class Crew implements Job {
         return new Task(group, work);
     }
 
-    /** Hands over what was said. Loop only. */
+    /** Queues the tasks that the loop has scheduled. Only the loop may call this. */
     void push() {
         if (!said.isEmpty()) {
             synchronized (this) {
@@ -99,7 +102,7 @@ public final class Crew implements Job {
         notify(); // any thread can do any task
     }
 
-    /** Ends the threads after what they are at. */
+    /** Stops the threads after their current tasks. */
     synchronized void finish() {
         finished = true;
         notifyAll();
@@ -109,7 +112,7 @@ public final class Crew implements Job {
         return !queue.isEmpty();
     }
 
-    /** Does the task that has waited longest, without waiting for one. */
+    /** Runs the oldest queued task, if any, without blocking. */
     public void work() {
         Task next;
         synchronized (this) {
@@ -134,7 +137,7 @@ public final class Crew implements Job {
             try {
                 wait();
             } catch (InterruptedException e) {
-                // Nobody ends these threads that way; the application may have kept one and interrupted it.
+                // Interrupts are not used to stop these threads; the application may have kept one and interrupted it.
             }
         }
         return finished ? null : queue.remove();

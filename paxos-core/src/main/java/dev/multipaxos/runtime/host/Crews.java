@@ -9,20 +9,19 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * All threads of a host that work for its groups.
- *
- * @param apply open groups, and run their state machines
- * @param catalog runs that of the catalog, which no state machine that hangs may hold up
- * @param check decode commands before they enter a log
- * @param catchUp reads the journal for members that lag
+ * The worker pools that a host's groups share.
+ * @param apply opens groups and runs their state machines
+ * @param catalog runs the catalog's state machine, so that a hung application state machine cannot delay it
+ * @param check decodes commands before they enter a log
+ * @param catchUp reads the journal for lagging members
  * @param transfer sends and fetches snapshots
- * @param smallSnapshots writes those of groups that have no files, so that none waits behind a large one
- * @param largeSnapshots writes the others
+ * @param smallSnapshots writes the snapshots of groups without files, so that they do not wait for a large one
+ * @param largeSnapshots writes the other snapshots
  */
 record Crews(
         Crew apply, Crew catalog, Crew check, Crew catchUp, Crew transfer, Crew smallSnapshots, Crew largeSnapshots) {
 
-    /** Where no state machine has a store, one that hangs can touch the storage only while it is opened or restored. */
+    /** Without stores, a hung state machine can access the storage only while it is being opened or restored. */
     Crews(boolean hasStores) {
         this(
                 new Crew(
@@ -43,7 +42,7 @@ record Crews(
         return List.of(apply, catalog, check, catchUp, transfer, smallSnapshots, largeSnapshots);
     }
 
-    /** Hands over what the loop has said. */
+    /** Queues the tasks that the loop has scheduled. */
     void push() {
         apply.push();
         catalog.push();

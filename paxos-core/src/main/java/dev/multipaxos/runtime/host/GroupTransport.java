@@ -6,8 +6,8 @@ import dev.multipaxos.wire.ClientCodec;
 import dev.multipaxos.wire.GroupEntry.Placement;
 
 /**
- * The transport as a group's node has it: a member is reached over the connection to its host, which the catalog's node
- * keeps.
+ * The transport of a group's node. It reaches a member over the connection to that member's host, which the catalog's
+ * node maintains.
  */
 record GroupTransport(int self, int group, HostTransport transport) implements Transport {
 

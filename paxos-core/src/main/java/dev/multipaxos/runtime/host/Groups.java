@@ -17,14 +17,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
-/** Makes the groups on this host those that the catalog places here. Owned by the loop; any thread may look them up. */
+/**
+ * Reconciles the groups on this host with the catalog's placements. Owned by the loop; any thread may look up a group.
+ */
 final class Groups {
 
     private static final Logger LOG = LoggerFactory.getLogger(Groups.class);
 
     /**
-     * So many groups come from other hosts at a time. One that takes longer than its patience goes on, and holds up no
-     * other.
+     * The maximum number of groups that move to this host at the same time. A move that exceeds {@code ARRIVING_NANOS}
+     * continues, but no longer counts toward the limit.
      */
     private static final int ARRIVING_MAX = 256;
 
@@ -36,8 +38,8 @@ final class Groups {
     private final Map<Integer, HostedGroup<?, ?, ?>> byId = new ConcurrentHashMap<>();
     private final ArrayDeque<HostedGroup<?, ?, ?>> unfounded = new ArrayDeque<>();
     private final ArrayDeque<HostedGroup<?, ?, ?>> awaited = new ArrayDeque<>();
-    private final Map<HostedGroup<?, ?, ?>, Long> arriving = new LinkedHashMap<>(); // since when
-    private final Set<Integer> ending = new HashSet<>(); // groups whose end here is reported, or will be
+    private final Map<HostedGroup<?, ?, ?>, Long> arriving = new LinkedHashMap<>(); // values are start times
+    private final Set<Integer> ending = new HashSet<>(); // groups whose local deletion was or will be reported
     private boolean isCurrent;
 
     Groups(HostLoop loop, HostParts host) {
@@ -60,7 +62,7 @@ final class Groups {
         return types.get(name);
     }
 
-    /** Reads what is new in the catalog. */
+    /** Applies the changes in the catalog. */
     void follow() {
         for (Integer id = host.catalog().nextChanged();
                 id != null;
@@ -109,8 +111,9 @@ final class Groups {
     }
 
     /**
-     * What the journal has opens at once. Anything else waits until the catalog is known to be current: after a crash
-     * it may name a stay that is over and deleted, whose member would begin again without its promises.
+     * Opens a group immediately if the journal has it. Other groups wait until the catalog is known to be current:
+     * after a crash it may list a placement that has ended and was deleted, whose member would restart without its
+     * promises.
      */
     private void add(GroupEntry entry, Placement own) {
         HostedType<?, ?, ?> type = types.get(entry.type());
@@ -161,7 +164,7 @@ final class Groups {
         host.storage().delete(number, () -> host.herald().tell(listener -> listener.groupLeft(name, number)));
     }
 
-    /** The catalog has executed a command of this life, and so all that an earlier life has acted upon. */
+    /** Called when the catalog has executed a command of this run, and hence everything that earlier runs acted on. */
     void onCurrent() {
         follow();
         Set<Integer> kept = all().stream().map(group -> group.own().number()).collect(Collectors.toSet());

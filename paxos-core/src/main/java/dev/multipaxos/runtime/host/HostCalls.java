@@ -26,12 +26,12 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the application asks of a host: changes of the catalog, and calls of groups that are not open yet. Nothing
- * waits, and futures are completed on threads for callbacks. Thread-safe.
+ * Handles the application's requests to a host: catalog changes, and calls to groups that are not open yet. No method
+ * blocks, and futures are completed on callback threads. Thread-safe.
  */
 public final class HostCalls {
 
-    /** So long a call waits for groups to move. They go on moving afterwards. */
+    /** The maximum time that a call waits for groups to move. The moves continue after it. */
     private static final Duration MOVE_DEADLINE = Duration.ofHours(1);
 
     private static final int REPLICAS = 3;
@@ -41,7 +41,7 @@ public final class HostCalls {
     private final HostParts host;
     private final Catalog catalog;
     private final BooleanSupplier isExecuting;
-    private final Map<String, Integer> early = new ConcurrentHashMap<>(); // calls, by the group that is not open yet
+    private final Map<String, Integer> early = new ConcurrentHashMap<>(); // number of waiting calls, by unopened group
 
     HostCalls(HostLoop loop) {
         this.loop = loop;
@@ -50,13 +50,15 @@ public final class HostCalls {
         this.isExecuting = () -> NodeThread.isDoing(host.crews().apply());
     }
 
-    /** As {@link dev.multipaxos.PaxosHost#create}; with 0 replicas three, or all hosts if these are fewer. */
+    /** Implements {@link dev.multipaxos.PaxosHost#create}. 0 replicas means three, or all hosts if there are fewer. */
     public CompletableFuture<Integer> create(GroupType<?, ?, ?> type, String name, int replicas) {
         return told(() -> replicas(replicas)
                 .thenCompose(count -> ask(() -> new CatalogCommand.Create(type.name(), name, count, heard()))));
     }
 
-    /** Fewer than three are for ever, so hosts count that this one has not read of yet, and those that are joining. */
+    /**
+     * A replica count below three is permanent, so joining hosts and those missing from a lagging catalog count too.
+     */
     private CompletableFuture<Integer> replicas(int wanted) {
         if (wanted > 0 || hosts().size() >= REPLICAS) {
             return CompletableFuture.completedFuture(wanted > 0 ? wanted : REPLICAS);
@@ -69,7 +71,7 @@ public final class HostCalls {
                                 .count());
     }
 
-    /** As {@link dev.multipaxos.PaxosHost#remove}. */
+    /** Implements {@link dev.multipaxos.PaxosHost#remove}. */
     public CompletableFuture<Integer> remove(String name, boolean force) {
         return told(
                 () -> ask(() -> new CatalogCommand.Remove(name, force))
@@ -83,7 +85,7 @@ public final class HostCalls {
                                                 + "\" is being removed, and its name is free when most of its hosts have heard that. If they are lost for good, use forceRemove")));
     }
 
-    /** As {@link dev.multipaxos.PaxosGroup#move}. */
+    /** Implements {@link dev.multipaxos.PaxosGroup#move}. */
     public CompletableFuture<Integer> move(String name, int from, int to) {
         return told(() -> current(host.timing().callDeadline())
                 .thenRun(() -> checkRenewal(name, from, to))
@@ -97,7 +99,8 @@ public final class HostCalls {
     }
 
     /**
-     * A host that gets a group anew deletes it first. Without a majority of the others that would be the group's end.
+     * A host that rebuilds its replica deletes it first. Unless the other replicas form a majority, that would destroy
+     * the group.
      */
     private void checkRenewal(String name, int from, int to) {
         GroupEntry entry = catalog.group(name);
@@ -121,12 +124,12 @@ public final class HostCalls {
                 || (here != null && !here.entry().equals(entry));
     }
 
-    /** As {@link dev.multipaxos.PaxosGroup#prefer}. */
+    /** Implements {@link dev.multipaxos.PaxosGroup#prefer}. */
     public CompletableFuture<Integer> prefer(String name, int leader) {
         return told(() -> ask(() -> new CatalogCommand.Prefer(name, leader)));
     }
 
-    /** As {@link dev.multipaxos.PaxosHost#retire}. */
+    /** Implements {@link dev.multipaxos.PaxosHost#retire}. */
     public CompletableFuture<Integer> retire(int id) {
         return told(() -> current(host.timing().callDeadline())
                 .thenCompose(ignored -> catalog.host(id) != null || hosts().contains(id)
@@ -141,7 +144,7 @@ public final class HostCalls {
                                 + ": each needs a majority of its hosts, and its new one")));
     }
 
-    /** A host that retires itself may be told by the others that it was removed, before it has read that. */
+    /** A host that retires itself may learn of its removal from its peers before it reads that in the log. */
     private boolean isGone(int id) {
         Ending why = loop.ending();
         return host.catalogNode().replica().register().isRemoved(id)
@@ -151,7 +154,7 @@ public final class HostCalls {
                         && refused.reason() == PaxosException.StorageRefused.Reason.REMOVED);
     }
 
-    /** As {@link dev.multipaxos.PaxosHost#spread}. */
+    /** Implements {@link dev.multipaxos.PaxosHost#spread}. */
     public CompletableFuture<Integer> spread() {
         return told(
                 () -> current(host.timing().callDeadline())
@@ -172,7 +175,7 @@ public final class HostCalls {
     private List<Integer> heard() {
         Set<Integer> heard = host.catalogNode().gate().connected();
         heard.removeIf(id -> catalog.host(id) != null
-                && !loop.peers().inTouch().contains(id)); // one that joins may have sent no beat yet
+                && !loop.peers().inTouch().contains(id)); // a joining host may not have sent a heartbeat yet
         heard.add(host.self());
         return List.copyOf(heard);
     }
@@ -190,9 +193,8 @@ public final class HostCalls {
     }
 
     /**
-     * Makes a call of a group as soon as it runs here. It may have been created a moment ago, on another host.
-     *
-     * @param call is given the group, and what is left of the deadline
+     * Calls a group as soon as it runs on this host. The group may have just been created on another host.
+     * @param call receives the group and the remaining time until the deadline
      */
     public <S extends StateMachine<C, R>, C, R, T> CompletableFuture<T> whenOpen(
             GroupType<S, C, R> type,
@@ -207,7 +209,7 @@ public final class HostCalls {
             HostedGroup<S, C, R> group = find(type, name);
             return !isPlacedHere(type, name) || (group != null && (group.running() != null || group.failure() != null));
         };
-        // A catalog that lags may place here an earlier group of the name, so only a current one can say no.
+        // A lagging catalog may list an earlier group of this name, so only a current one can rule the group out.
         Supplier<CompletableFuture<Boolean>> decided = () -> awaitInTurn(name, isDecided, deadlineNanos);
         return told(() -> (isPlacedHere(type, name)
                         ? decided.get().thenApply(ignored -> true)
@@ -223,7 +225,7 @@ public final class HostCalls {
         return Duration.ofNanos(Math.max(1, deadlineNanos - host.time().nanoTime()));
     }
 
-    /** A group that is slow to open takes no more of the room than one that runs. */
+    /** A group that is slow to open gets no larger share of the call budget than a running one. */
     private CompletableFuture<Boolean> awaitInTurn(String name, BooleanSupplier isDecided, long deadlineNanos) {
         int most = HostedGroup.callsMax(host.limits());
         CompletableFuture<Boolean> over = early.merge(name, 1, Integer::sum) > most
@@ -261,7 +263,7 @@ public final class HostCalls {
         throw notHere(type, name);
     }
 
-    /** {@return what is said of a group that the catalog does not place here} */
+    /** {@return the exception for a group that the catalog does not place on this host} */
     public PaxosException.NotHere notHere(GroupType<?, ?, ?> type, String name) {
         GroupEntry entry = catalog.group(name);
         if (entry == null || entry.ending()) {
@@ -277,7 +279,7 @@ public final class HostCalls {
 
     // ---- steps
 
-    /** Ends when the catalog here has all that was acknowledged anywhere before. */
+    /** Completes when the local catalog includes every change that was acknowledged before this call. */
     private CompletableFuture<Boolean> current(Duration deadline) {
         return host.catalogNode()
                 .calls()
@@ -299,7 +301,7 @@ public final class HostCalls {
         return ask(command, deadlineNanos(host.timing().callDeadline()));
     }
 
-    /** Asks again while the refusal may pass: hosts that have just started are not in the catalog yet. */
+    /** Retries while the refusal may be temporary: hosts that have just started are not in the catalog yet. */
     private CompletableFuture<Integer> ask(Supplier<CatalogCommand> command, long deadlineNanos) {
         CompletableFuture<Answer> asked = host.catalogNode()
                 .calls()
@@ -347,7 +349,10 @@ public final class HostCalls {
         return host.time().nanoTime() + (deadline.toDays() > 0 ? Duration.ofDays(1) : deadline).toNanos();
     }
 
-    /** Takes room for a call, and keeps what the application chains to it away from the threads that end its steps. */
+    /**
+     * Counts a call against the budget, and completes it on a callback thread, so that the application's stages never
+     * run on the threads that complete its steps.
+     */
     private <T> CompletableFuture<T> told(Supplier<CompletableFuture<T>> steps) {
         if (!host.room().enter(1, 0)) {
             return CompletableFuture.failedFuture(
