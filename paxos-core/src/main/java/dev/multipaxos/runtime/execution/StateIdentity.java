@@ -11,8 +11,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks the cluster that the applied state belongs to, and records it in the store of a durable state machine. Owned by
- * the thread that applies the log; any thread may read {@link #instanceId}.
+ * Tracks the cluster that the applied state belongs to, and records it in the store of a durable state machine. Owned
+ * by the thread that applies the log; any thread may read {@link #instanceId}.
  */
 public final class StateIdentity {
 
