@@ -11,6 +11,7 @@ import java.util.ListIterator;
  * voters of the next slot for the highest slot in which each has seen anything. Every command that was acknowledged
  * before the request had a phase-2 quorum, which intersects every phase-1 quorum, so its slot is at or below the
  * highest response. The read runs after that slot.
+ *
  * <p>If the following slot has different voters, the node asks them too, and so on: only the voters of the slot after
  * the result can confirm that it is empty. A read that times out is refused, and the caller can retry it through the
  * leader.
@@ -22,6 +23,7 @@ final class QuorumReads {
 
     /**
      * A round of requests in flight.
+     *
      * @param number unique across all rounds and restarts of the node, so that late responses are ignored
      * @param reads the tokens of the reads that the round serves
      * @param asked the voters of the slot after {@code from}
@@ -54,6 +56,7 @@ final class QuorumReads {
 
     /**
      * The complete state, as a value.
+     *
      * @param waiting the reads that arrived since the last round began
      * @param asking the rounds in flight, oldest first
      * @param begun the number of the last round

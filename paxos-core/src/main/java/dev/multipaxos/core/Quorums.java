@@ -4,6 +4,7 @@ package dev.multipaxos.core;
  * The quorum sizes: {@code phase1} votes elect a leader, {@code phase2} votes choose a value, and the two quorums
  * always intersect (Howard et al., "Flexible Paxos"). A voter is a member, or a zone if the members have zones ({@link
  * Configuration}).
+ *
  * @param voters the number of voters
  * @param phase1 the number of voters that must promise
  * @param phase2 the number of voters that must accept
@@ -12,6 +13,7 @@ public record Quorums(int voters, int phase1, int phase2) {
 
     /**
      * Checks that the quorums intersect.
+     *
      * @throws IllegalArgumentException if two quorums could be disjoint, or a size is out of range
      */
     public Quorums {
@@ -28,6 +30,7 @@ public record Quorums(int voters, int phase1, int phase2) {
 
     /**
      * Returns majority quorums for both phases.
+     *
      * @param voters the number of voters
      * @return the quorum system
      */

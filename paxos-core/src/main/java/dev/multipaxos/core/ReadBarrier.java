@@ -21,6 +21,7 @@ final class ReadBarrier {
 
     /**
      * A round that awaits responses.
+     *
      * @param number the number of the round within this ballot
      * @param noted the end of the chosen prefix when the round began
      * @param reads the tokens of the reads that the round serves
@@ -30,6 +31,7 @@ final class ReadBarrier {
 
     /**
      * The complete state, as a value.
+     *
      * @param waiting the reads that arrived since the last round began
      * @param asking the rounds in flight, oldest first
      * @param begun the number of the last round at this ballot
@@ -62,6 +64,7 @@ final class ReadBarrier {
 
     /**
      * Begins a round if reads are waiting and the limit on rounds in flight allows it.
+     *
      * @param chosenUpTo an upper bound on the slots acknowledged so far
      * @return true if a round began that needs heartbeats
      */

@@ -13,6 +13,7 @@ final class Reconfiguration {
 
     /**
      * The complete state, as a value.
+     *
      * @param wanted the requested change, until it is in the log
      * @param unable the nodes that currently cannot store values
      * @param proposedIn the slot in which the change was proposed at this ballot, or 0
@@ -162,6 +163,7 @@ final class Reconfiguration {
     /**
      * Finds the node that a change waits for before it is proposed. Every new member must have caught up, and enough
      * members must respond to form both quorums. This is needed for liveness, not for safety.
+     *
      * @return null if the change is ready
      */
     private @Nullable Awaited awaited(Value.Reconfigure change) {

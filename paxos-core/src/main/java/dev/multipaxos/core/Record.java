@@ -3,12 +3,14 @@ package dev.multipaxos.core;
 /**
  * A record of an acceptor's journal (write-ahead log). After a restart, records are read in the order in which they
  * were written.
+ *
  * @see Replay
  */
 public sealed interface Record {
 
     /**
      * A promise not to accept or promise any lower ballot.
+     *
      * @param ballot the promised ballot
      */
     record Promised(Ballot ballot) implements Record {}
@@ -24,6 +26,7 @@ public sealed interface Record {
 
     /**
      * A chosen value that was learned from other nodes. It never counts as a vote.
+     *
      * @param slot the slot
      * @param value the chosen value
      */
@@ -32,6 +35,7 @@ public sealed interface Record {
     /**
      * States that every slot up to this one is chosen, and that the log holds the chosen values. It is written after
      * every entry that it covers, so it may lag but is never wrong.
+     *
      * @param slot the last slot of the prefix
      */
     record ChosenUpTo(long slot) implements Record {}
@@ -39,6 +43,7 @@ public sealed interface Record {
     /**
      * States that a durable snapshot from another member covers every slot up to this one. These slots are chosen, and
      * the log need not hold them.
+     *
      * @param slot the last slot of the snapshot
      */
     record Installed(long slot) implements Record {}

@@ -16,6 +16,7 @@ final class Recovery {
 
     /**
      * The complete state, as a value.
+     *
      * @param fromSlot the first requested slot
      * @param covered for each seat, the slots that its responses covered
      * @param chosenUpTo for each seat, the chosen prefix that it reported
@@ -105,6 +106,7 @@ final class Recovery {
 
     /**
      * Merges one chunk of a promise from a seat. Duplicates and reordering are harmless.
+     *
      * @return whether the chunk covered new slots
      */
     boolean onPromise(int seat, Promise message) {

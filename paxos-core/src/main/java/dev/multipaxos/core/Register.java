@@ -7,6 +7,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The membership state that results from a prefix of the log ({@code docs/internals/membership.md} §2). It is a pure
  * function of that prefix, and so is the same on every node. Immutable.
+ *
  * @param version the slot of the last change that took effect; 0 for the initial members
  * @param former the configuration that votes on the slots below {@code version} + α and keeps their values; null once
  *     {@code members} hold those values
@@ -35,6 +36,7 @@ public record Register(
 
     /**
      * Returns the membership state of an empty log.
+     *
      * @param founders the initial members
      * @return the register
      */
@@ -57,6 +59,7 @@ public record Register(
 
     /**
      * Returns the configuration that votes on a slot after this register's prefix.
+     *
      * @param slot the slot
      * @param alpha the pipeline window, in slots
      * @return the configuration
@@ -67,6 +70,7 @@ public record Register(
 
     /**
      * Finds a change by its id.
+     *
      * @param id the id of the change
      * @return the slot in which it took effect; 0 if it has not, or if it is too old to be remembered
      */
@@ -81,6 +85,7 @@ public record Register(
 
     /**
      * Checks whether a change may have dropped out of {@link #changes}.
+     *
      * @param base the membership version that the change was based on
      * @return whether more changes have been made since that version than are remembered
      */
@@ -98,6 +103,7 @@ public record Register(
 
     /**
      * Checks whether another node's log has a different history.
+     *
      * @param other the other node's {@link #firstChange}
      * @return whether both nodes know a first change, and the two differ
      */
@@ -107,6 +113,7 @@ public record Register(
 
     /**
      * Returns the storage id of a member.
+     *
      * @param node a node id
      * @return the storage id; 0 if the node is not a member, or is an initial member whose storage is not in the log
      */
@@ -117,6 +124,7 @@ public record Register(
 
     /**
      * Checks whether a node is a current member, or a former member of a change that is not yet settled.
+     *
      * @param node a node id
      * @return whether the cluster needs the node
      */
@@ -126,6 +134,7 @@ public record Register(
 
     /**
      * Checks whether a node is the only one that the cluster needs.
+     *
      * @param node a node id
      * @return whether it is the only member, and also the only former member if the last change is not yet settled
      */
@@ -136,6 +145,7 @@ public record Register(
     /**
      * Checks whether a node is the only possible leader. That holds if it is the only member, or was the only member
      * before an unsettled change, of which the other nodes can learn only from it.
+     *
      * @param node a node id
      * @return whether the node has to lead even if it is unhealthy
      */
@@ -149,6 +159,7 @@ public record Register(
 
     /**
      * Checks whether a node has been permanently removed.
+     *
      * @param node a node id
      * @return whether the id belonged to a member and can never be used again
      */
@@ -158,6 +169,7 @@ public record Register(
 
     /**
      * Applies the next value of the log.
+     *
      * @param slot the slot of the value
      * @param value the value
      * @return the resulting membership state
@@ -179,6 +191,7 @@ public record Register(
     /**
      * Explains why a change would have no effect if it were the next value. All nodes find the same reason in the same
      * slot.
+     *
      * @param change the change
      * @return the end of a sentence whose subject is the change; null if the change would take effect
      */

@@ -37,6 +37,7 @@ public final class Replay {
 
     /**
      * Creates a replay of a journal that was never trimmed.
+     *
      * @param executed the last slot that the state machine has executed; records of slots up to it are skipped
      * @param execute receives the chosen slots above {@code executed}
      */
@@ -46,6 +47,7 @@ public final class Replay {
 
     /**
      * Creates a replay of a journal that may have been trimmed.
+     *
      * @param executed the last slot that the state machine has executed; records of slots up to it are skipped
      * @param trimmedUpTo all slots up to this one are chosen, and their records may have been deleted
      * @param execute receives the chosen slots above {@code executed}, up to the first missing value
@@ -56,6 +58,7 @@ public final class Replay {
 
     /**
      * Creates a replay that also tracks membership changes.
+     *
      * @param executed the last slot that the state machine has executed; records of slots up to it are skipped
      * @param trimmedUpTo all slots up to this one are chosen, and their records may have been deleted
      * @param register the membership state as of {@code executed}; null if the members never change
@@ -71,6 +74,7 @@ public final class Replay {
 
     /**
      * Replays the next record.
+     *
      * @param record the record
      * @throws InvariantViolation if it contradicts earlier records
      */
@@ -95,6 +99,7 @@ public final class Replay {
      * Reports that records were lost at this position in the journal. An earlier vote may have been superseded by a
      * lost record, so it counts as lost too; chosen values stay valid. No lost vote has a higher ballot than the
      * promise that follows the lost records. That bound is the same at every start, so it need not be written.
+     *
      * @param slotFrom the first slot that the lost records may have affected; 0 if they affected none
      * @param slotTo the last slot that they may have affected; 0 if they affected none
      * @param promisedBehind the ballot that was promised after the lost records
@@ -178,6 +183,7 @@ public final class Replay {
 
     /**
      * Finishes the replay.
+     *
      * @return the replica's initial state; all slots up to its {@code executed} have been executed
      */
     public Durable finish() {

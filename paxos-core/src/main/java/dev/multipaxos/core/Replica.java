@@ -25,6 +25,7 @@ import org.jspecify.annotations.Nullable;
  * The protocol state machine of one member of one group. It dispatches each input to the role that handles it and keeps
  * the roles consistent. It is passive and deterministic: inputs cause calls to {@link Effects}, and the same state and
  * input always give the same result.
+ *
  * <p>Not thread-safe; one thread owns it. It must not be used after an {@link InvariantViolation}.
  */
 public final class Replica {
@@ -48,6 +49,7 @@ public final class Replica {
 
     /**
      * Creates a replica from its durable state, without a storage id.
+     *
      * @param self this node's id
      * @param founders the configuration that applies until the log changes it
      * @param parameters the protocol parameters
@@ -60,6 +62,7 @@ public final class Replica {
 
     /**
      * Creates a replica from its durable state.
+     *
      * @param self this node's id
      * @param storage this node's storage id; 0 if storage ids are not used
      * @param founders the configuration that applies until the log changes it
@@ -122,6 +125,7 @@ public final class Replica {
 
     /**
      * Recreates a replica from a result of {@link #state}.
+     *
      * @param self this node's id
      * @param founders the configuration that applies until the log changes it
      * @param parameters the protocol parameters
@@ -134,6 +138,7 @@ public final class Replica {
 
     /**
      * Recreates a replica from a result of {@link #state}.
+     *
      * @param self this node's id
      * @param storage this node's storage id; 0 if storage ids are not used
      * @param founders the configuration that applies until the log changes it
@@ -203,6 +208,7 @@ public final class Replica {
 
     /**
      * Handles one input and ends the turn.
+     *
      * @param input the input
      * @param effects receives the resulting effects
      */
@@ -213,6 +219,7 @@ public final class Replica {
 
     /**
      * Handles one of the inputs of a turn. Call {@link #endTurn} after the last one.
+     *
      * @param input the input
      * @param effects receives the resulting effects
      * @throws IllegalStateException if the input is a {@link Input.Propose} and {@link #openSlots} is 0
@@ -272,6 +279,7 @@ public final class Replica {
     /**
      * Emits the effects that are batched over all inputs of a turn: votes, the watermark, and a round for the waiting
      * reads.
+     *
      * @param effects receives the effects
      */
     public void endTurn(Effects effects) {
@@ -550,6 +558,7 @@ public final class Replica {
 
     /**
      * Returns the storage id that this replica accepts in messages from a node.
+     *
      * @param node a node id
      * @return the storage id; 0 if the node has not been heard from since this replica started
      */
@@ -601,6 +610,7 @@ public final class Replica {
 
     /**
      * Checks whether a message would write a new value to the disk. A repeated vote writes nothing.
+     *
      * @param accept the incoming message
      * @return whether a vote for it would be new
      */
@@ -675,6 +685,7 @@ public final class Replica {
 
     /**
      * Checks whether the disk has lost the records of a slot, in which this node may have voted.
+     *
      * @param slot the slot
      * @return whether the slot's content is unknown
      */
@@ -698,6 +709,7 @@ public final class Replica {
     /**
      * Checks whether the in-memory log is too full to store the value in a message. Chosen values that this node lacks
      * are never refused, because later slots can leave memory only after them.
+     *
      * @param message the incoming message
      * @return whether to drop the message, which the sender retransmits later
      */
@@ -712,6 +724,7 @@ public final class Replica {
 
     /**
      * Returns the state of a slot.
+     *
      * @param slot the slot
      * @return its state on this replica
      */
@@ -727,6 +740,7 @@ public final class Replica {
 
     /**
      * Returns the value in a slot.
+     *
      * @param slot the slot
      * @return the accepted or chosen value, or null if the slot is empty or not in memory
      */
@@ -736,6 +750,7 @@ public final class Replica {
 
     /**
      * Returns the ballot of this node's vote in a slot.
+     *
      * @param slot the slot
      * @return the ballot at which this node accepted the value, or {@link Ballot#ZERO}
      */
@@ -745,6 +760,7 @@ public final class Replica {
 
     /**
      * Returns the votes that this leader has counted in a slot.
+     *
      * @param slot the slot
      * @return one bit per node that voted, with the initial members in ascending id order followed by other nodes in
      *     order of appearance; 0 once the slot is chosen
@@ -755,6 +771,7 @@ public final class Replica {
 
     /**
      * Returns the nodes that voted for this node's proposal, as long as the slot is in memory.
+     *
      * @param slot the slot
      * @return the ids of the nodes whose votes were counted, ascending; counting stops when the value is chosen
      */

@@ -6,6 +6,7 @@ import org.jspecify.annotations.Nullable;
  * The complete state of a {@link Replica}, captured between steps. It is compared by content and restored by {@link
  * Replica#restore}. Only {@link #durable} survives a crash. That part reflects all appended records; with a slow disk,
  * the caller must track which of them have been synced.
+ *
  * @param durable the state on disk
  * @param memory the remaining state
  */
@@ -13,6 +14,7 @@ public record ReplicaState(Durable durable, Volatile memory) {
 
     /**
      * The state that is lost in a crash.
+     *
      * @param chosen the slots in memory that are known to be chosen
      * @param chosenUpTo the end of the chosen prefix
      * @param handedOut the last slot passed to the state machine
@@ -46,6 +48,7 @@ public record ReplicaState(Durable durable, Volatile memory) {
 
         /**
          * Creates a state without pending quorum reads.
+         *
          * @param chosen the slots in memory that are known to be chosen
          * @param chosenUpTo the end of the chosen prefix
          * @param handedOut the last slot passed to the state machine
@@ -93,6 +96,7 @@ public record ReplicaState(Durable durable, Volatile memory) {
 
         /**
          * Creates a state with the initial membership, and no membership change, leadership transfer or quorum read.
+         *
          * @param chosen the slots in memory that are known to be chosen
          * @param chosenUpTo the end of the chosen prefix
          * @param handedOut the last slot passed to the state machine

@@ -17,6 +17,7 @@ public final class SlotRanges {
 
     /**
      * Creates a set of one range.
+     *
      * @param first the first slot
      * @param last the last slot, not below the first
      * @return the set
@@ -30,6 +31,7 @@ public final class SlotRanges {
 
     /**
      * Creates a set of many ranges. Adding them one at a time would take quadratic time.
+     *
      * @param bounds first, last, first, last, …; ascending, with gaps between ranges. The set takes ownership of the
      *     array
      * @return the set
@@ -84,6 +86,7 @@ public final class SlotRanges {
 
     /**
      * Checks whether the set contains every slot of a range.
+     *
      * @param first the first slot
      * @param last the last slot; if it is below the first, the result is true
      * @return whether all slots of the range are in the set
@@ -94,6 +97,7 @@ public final class SlotRanges {
 
     /**
      * Finds the end of the contiguous range that contains a slot.
+     *
      * @param first the slot
      * @return the last slot of that range, or {@code first - 1} if the slot is not in the set
      */
@@ -118,6 +122,7 @@ public final class SlotRanges {
 
     /**
      * Returns the start of a range.
+     *
      * @param range the index of the range, from 0
      * @return its first slot
      */
@@ -127,6 +132,7 @@ public final class SlotRanges {
 
     /**
      * Returns the end of a range.
+     *
      * @param range the index of the range, from 0
      * @return its last slot
      */
@@ -136,6 +142,7 @@ public final class SlotRanges {
 
     /**
      * Visits the slots of the set that lie in a range, in ascending order.
+     *
      * @param from the first slot of the range
      * @param to the last slot of the range
      * @param visitor called once per slot

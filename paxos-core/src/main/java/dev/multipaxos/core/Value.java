@@ -22,9 +22,10 @@ public sealed interface Value {
     /**
      * The commands of one slot.
      *
-     * @param stampMillis the leader's wall clock when it closed the batch, in milliseconds since 1970; log time is computed
-     *     from it at execution ({@code docs/internals/protocol.md} §7)
-     * @param commands the encoded commands, opaque here, the same bytes in every frame and on every disk
+     * @param stampMillis the leader's wall clock when it closed the batch, in milliseconds since 1970; log time is
+     *     computed from it at execution ({@code docs/internals/protocol.md} §7)
+     * @param commands the encoded commands, which are opaque to the protocol and identical in every frame and on every
+     *     disk
      */
     record Batch(long stampMillis, Bytes commands) implements Value {
         @Override
@@ -36,6 +37,7 @@ public sealed interface Value {
     /**
      * A membership change. The new configuration votes from α slots after this one, unless {@link Register} rejects the
      * change.
+     *
      * @param change the id of the change, which identifies repeated requests
      * @param base the membership version that the change is based on
      * @param members the new configuration
@@ -50,6 +52,7 @@ public sealed interface Value {
     /**
      * Completes a membership change. The new members hold every value that was chosen before they began to vote, so the
      * removed members are no longer needed.
+     *
      * @param version the slot of the {@link Reconfigure} that made them members
      */
     record Settled(long version) implements Value {

@@ -32,6 +32,7 @@ final class ApplyAlarm {
 
     /**
      * Enables or disables the wakeup. Called at the end of a turn.
+     *
      * @param told the last slot that the loop knows to be executed
      */
     void set(long told) {

@@ -29,6 +29,7 @@ final class HostedLoop implements Job {
 
     /**
      * Creates the job. Turns begin with {@link #step}.
+     *
      * @param host the transport's thread
      * @param tickNanos the maximum interval between turns
      */

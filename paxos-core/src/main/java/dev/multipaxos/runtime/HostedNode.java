@@ -25,7 +25,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * A node that uses the threads, storage and transport of a host: either the host's catalog or one of its groups. It
  * runs the same code as a standalone node.
+ *
  * <p>Owned by the host's loop, except for {@link #calls} and the jobs. Each job runs on one thread at a time.
+ *
  * @param <C> the command type
  * @param <R> the result type
  */
@@ -54,6 +56,7 @@ public final class HostedNode<C, R> {
 
     /**
      * Checks the required libraries and, for a joining node, discovers its cluster.
+     *
      * @return the completed settings, whose transport may already be running
      * @throws IOException if that fails; all resources were released
      */
@@ -65,6 +68,7 @@ public final class HostedNode<C, R> {
 
     /**
      * Opens the storage and replays its contents.
+     *
      * @return the node, which does nothing until it is given turns
      * @throws StorageException if the storage cannot be opened or read
      */
@@ -104,6 +108,7 @@ public final class HostedNode<C, R> {
 
     /**
      * Processes all pending events, and leaves the remaining work to the next visit.
+     *
      * @param isCrowded whether many groups are busy
      */
     public void briefTurn(boolean isCrowded) {
@@ -202,6 +207,7 @@ public final class HostedNode<C, R> {
 
     /**
      * Registers a member of a group, in place of a handshake.
+     *
      * @param member the member's id
      * @param catalog the node that has {@linkplain #admits admitted} the member's host
      * @param host the id of that host

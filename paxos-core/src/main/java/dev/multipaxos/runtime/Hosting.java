@@ -8,6 +8,7 @@ import dev.multipaxos.runtime.loop.Room;
 /**
  * The resources that a node shares with its host when it is one of many groups in a process. Such a node gets ticks
  * only when it is {@linkplain HostedNode#visit visited}.
+ *
  * @param room the node's budget for pending calls
  * @param callbacks run the stages that the application chains to its calls
  * @param meters the meters of all groups of the node's type
@@ -21,6 +22,7 @@ public record Hosting(Room room, Callbacks callbacks, Meters meters, Program pro
 
         /**
          * {@return whether the combined backlog of all groups forbids this one to accept more values} Loop thread only.
+         *
          * @param ownApplyBytes the backlog of this group's state machine
          */
         boolean isBehind(long ownApplyBytes);

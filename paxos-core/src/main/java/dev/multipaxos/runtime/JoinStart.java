@@ -49,6 +49,7 @@ final class JoinStart {
 
     /**
      * Completes the settings of a joining node.
+     *
      * @param settings settings whose {@link Joining} lacks a founding record; a node id of 0 means any free id
      * @return the completed settings, whose transport may already be running
      * @throws IOException if no seed responds; nothing was written, and all resources were released

@@ -30,6 +30,7 @@ final class JournalAtStart implements DurableStorage.RecordVisitor {
 
     /**
      * Creates the visitor.
+     *
      * @param beginSlot the last slot whose effects the state machine holds
      * @param replay receives the protocol records
      * @param refusal thrown at the first protocol record; null if the storage belongs to this cluster

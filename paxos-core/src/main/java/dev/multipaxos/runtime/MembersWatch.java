@@ -43,6 +43,7 @@ final class MembersWatch {
 
     /**
      * Checks for a new membership state.
+     *
      * @throws StorageRefused if this node must stop
      */
     void notice() {

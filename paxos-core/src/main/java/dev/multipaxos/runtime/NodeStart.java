@@ -35,6 +35,7 @@ public final class NodeStart {
     /**
      * Starts a node. A pending interrupt of the calling thread is deferred until the start ends. Application code runs
      * with its own class loader as the context class loader.
+     *
      * @param told the configured settings
      * @param <C> the command type
      * @param <R> the result type
@@ -156,6 +157,7 @@ public final class NodeStart {
 
     /**
      * Opens the storage, replays its contents, and assembles a node that is not yet running.
+     *
      * @throws StorageException if the storage cannot be opened or read
      */
     static <C, R> NodeRuntime<C, R> open(NodeSettings<C, R> settings, Wiring wiring) throws StorageException {

@@ -37,6 +37,7 @@ public final class NodeThreads {
 
     /**
      * Creates an empty set of threads.
+     *
      * @param node the node's id
      * @param loader the context class loader for application code; null to inherit that of the starting thread
      */
@@ -86,6 +87,7 @@ public final class NodeThreads {
 
     /**
      * Waits until all threads except the calling one have ended.
+     *
      * @return the threads that are still running application code
      */
     public List<Thread> awaitEnd() {

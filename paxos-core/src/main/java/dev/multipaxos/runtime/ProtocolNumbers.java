@@ -33,6 +33,7 @@ final class ProtocolNumbers {
 
     /**
      * {@return the size at which a batch is closed}
+     *
      * @param frameBytes the largest frame that every member accepts; this node may be configured with a larger one
      */
     static int batchBytes(Limits limits, int frameBytes) {
@@ -41,6 +42,7 @@ final class ProtocolNumbers {
 
     /**
      * Computes the parameters of a replica.
+     *
      * @param agreed the levels that all members support
      */
     static Parameters parameters(NodeSettings<?, ?> settings, NodeIdentity identity, Levels agreed) {

@@ -8,6 +8,7 @@ import dev.multipaxos.runtime.snapshot.Past;
 
 /**
  * The state that a node recovers from its storage ({@link StorageStart}).
+ *
  * @param durable the acceptor's durable state; all slots up to its {@code executed} have been executed
  * @param lost the slots whose records the journal has lost
  * @param standing the journal state that belongs to no slot

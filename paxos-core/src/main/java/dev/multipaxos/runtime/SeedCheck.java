@@ -23,8 +23,10 @@ import org.slf4j.Logger;
  * Checks that the seeds of a joining node belong to the cluster in its data directory. A node that is not a member
  * stops if its seeds lead only to another cluster, and takes no part in the protocol while the first requests are
  * pending. A member only logs a warning, because its cluster may need it.
+ *
  * <p>The only member of a cluster waits for the first requests too. It needs no peer to acknowledge a command, so only
  * a seed can reveal in time that its directory is a copy from before the cluster grew.
+ *
  * <p>Owned by the event loop. Responses arrive on the transport's threads.
  */
 final class SeedCheck {
@@ -80,6 +82,7 @@ final class SeedCheck {
 
     /**
      * Sends requests when they are due, and evaluates the responses.
+     *
      * @throws StorageRefused if the node is not a member and its seeds lead only to another cluster, or if it runs on
      *     an old copy of the only member's directory
      */

@@ -28,6 +28,7 @@ final class StateRestorer {
 
     /**
      * Creates a restorer.
+     *
      * @param settings the node's settings, with an open storage
      * @param founding the storage's bootstrap configuration
      * @param execution the state to restore
@@ -43,6 +44,7 @@ final class StateRestorer {
 
     /**
      * Restores the state machine.
+     *
      * @param opened the result of opening the state machine's own store; 0 if it has none
      * @return the resulting position of the state machine
      * @throws StorageException if no snapshot, log or other member can supply the required state
@@ -109,6 +111,7 @@ final class StateRestorer {
     /**
      * Restores the unverified snapshot, if there is one. It is promoted if the state machine reads all of it; otherwise
      * {@link Snapshots} decides what to do with it.
+     *
      * @return the snapshot; null if none is usable, in which case the previous snapshot and the log hold the whole
      *     state
      */
@@ -134,6 +137,7 @@ final class StateRestorer {
 
     /**
      * Restores the newest intact snapshot that is ahead of the state machine.
+     *
      * @return the snapshot; null if none is ahead
      * @throws StorageException {@code DAMAGED} if some are ahead but none of them is intact; {@code IO_FAILED} if the
      *     newest cannot be read
@@ -161,6 +165,7 @@ final class StateRestorer {
     /**
      * The only member cannot fetch the contents of an unreadable snapshot from a peer, but its next start may be able
      * to read it.
+     *
      * @throws StorageException {@code IO_FAILED} if there is such a snapshot, and the restored state does not reach the
      *     log
      */

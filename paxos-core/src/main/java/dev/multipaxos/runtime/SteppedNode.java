@@ -20,7 +20,9 @@ import java.util.function.Supplier;
  * A node without threads, for simulations. Its owner decides when each job runs. It runs the same code as {@link
  * NodeRuntime}, except that it never blocks. To simulate a crash, discard the node. An exception from any step stops
  * the node permanently.
+ *
  * <p>Not thread-safe.
+ *
  * @param <C> the command type
  * @param <R> the result type
  */
@@ -36,6 +38,7 @@ public final class SteppedNode<C, R> {
 
     /**
      * Opens the storage, replays its contents, and starts the transport.
+     *
      * @return the node, which does nothing until it is stepped
      * @throws StorageException if the storage cannot be opened or read
      * @throws IOException if the transport cannot start
@@ -69,6 +72,7 @@ public final class SteppedNode<C, R> {
 
     /**
      * Takes a snapshot, like {@link dev.multipaxos.PaxosNode#snapshot}.
+     *
      * @return the slot of the snapshot
      */
     public CompletableFuture<Long> snapshot() {
@@ -77,6 +81,7 @@ public final class SteppedNode<C, R> {
 
     /**
      * Transfers leadership, like {@link dev.multipaxos.PaxosNode#transferLeadership(int)}.
+     *
      * @param to the target, or 0 for the most up-to-date member
      * @return the id of the new leader
      */
@@ -124,6 +129,7 @@ public final class SteppedNode<C, R> {
 
     /**
      * Syncs the written records, if any operation is waiting for that.
+     *
      * @throws StorageException if the sync fails
      */
     public void sync() throws StorageException {
@@ -132,6 +138,7 @@ public final class SteppedNode<C, R> {
 
     /**
      * Notifies the storage that no writes are pending. Repeat the call periodically, so that it can detect freed space.
+     *
      * @throws StorageException if the storage fails
      */
     public void idle() throws StorageException {
@@ -145,6 +152,7 @@ public final class SteppedNode<C, R> {
 
     /**
      * Serves one catch-up request from the journal.
+     *
      * @throws StorageException if the journal cannot be read
      */
     public void answerQuestion() throws StorageException {
@@ -180,6 +188,7 @@ public final class SteppedNode<C, R> {
 
     /**
      * Executes waiting slots and reads.
+     *
      * @param most the maximum number of slots and reads
      */
     public void execute(int most) {
@@ -226,6 +235,7 @@ public final class SteppedNode<C, R> {
 
     /**
      * Stops the node gracefully: ends all calls, writes the pending records, and closes storage and transport.
+     *
      * @throws StorageException if the records cannot be written
      */
     public void close() throws StorageException {

@@ -56,6 +56,7 @@ final class StorageStart {
 
     /**
      * Creates the recovery.
+     *
      * @param settings the node's settings, with an open storage
      * @param founded the storage's bootstrap configuration
      * @param execution the state to restore from a snapshot
@@ -79,6 +80,7 @@ final class StorageStart {
 
     /**
      * Runs the recovery.
+     *
      * @param opened the identity of the storage
      * @throws StorageException if the storage cannot be read, or has voted in a cluster with another bootstrap
      *     configuration; in that case nothing was executed

@@ -73,6 +73,7 @@ final class UsedMachines {
 
     /**
      * Registers the use of a state machine by a start.
+     *
      * @return the registration, which must be notified of the outcome of the start
      * @throws PaxosException.InvalidConfiguration if another start is using or has used the state machine
      */

@@ -40,6 +40,7 @@ public interface Wiring {
 
     /**
      * Returns the protocol parameters to use.
+     *
      * @param computed the parameters derived from the node's settings
      */
     default Parameters parameters(Parameters computed) {
@@ -48,6 +49,7 @@ public interface Wiring {
 
     /**
      * Returns the initial configuration to use.
+     *
      * @param founded the configuration in the founding record
      */
     default Configuration configuration(Configuration founded) {
@@ -56,6 +58,7 @@ public interface Wiring {
 
     /**
      * Wraps the journal that the driver writes to.
+     *
      * @param durable reports the number of durable records to the driver
      */
     default Driver.Journal journal(Driver.Journal journal, LongConsumer durable) {
@@ -79,6 +82,7 @@ public interface Wiring {
 
     /**
      * Returns the storage id of an initial member that the leader has not heard from since it started.
+     *
      * @param node the initial member
      * @return the storage id that the member wrote into the log, which it can do only after it is confirmed; otherwise
      *     0

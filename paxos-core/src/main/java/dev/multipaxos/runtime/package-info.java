@@ -1,8 +1,10 @@
 /**
  * The node that runs the protocol: its threads, the queues between them, startup and shutdown. Internal.
+ *
  * <p>Start reading at {@link dev.multipaxos.runtime.EventLoop}, which implements one turn of a node. Then read {@link
  * dev.multipaxos.runtime.NodeStart} and {@link dev.multipaxos.runtime.NodeAssembly}, which assemble a node. Each
  * subpackage depends only on those listed before it:
+ *
  * <ul>
  * <li>{@code session}: the commands that were already executed, and their results;
  * <li>{@code loop}: the mailbox, the driver of a turn, clocks and threads;

@@ -7,6 +7,7 @@ import dev.multipaxos.wire.CommandReader;
 
 /**
  * Delivers the result of a command to the local application if it proposed the command, otherwise to a client.
+ *
  * @param proposals the application's calls
  * @param clients the clients' commands
  */

@@ -52,6 +52,7 @@ public final class ChangeCall extends Call<Set<Integer>> implements MembershipCh
 
     /**
      * Builds the request for a leader.
+     *
      * @param register the current membership state
      * @param leader the leader's id
      */
@@ -73,6 +74,7 @@ public final class ChangeCall extends Call<Set<Integer>> implements MembershipCh
 
     /**
      * Updates the progress from the log.
+     *
      * @param register the current membership state
      * @param governed whether the last change is in effect
      */

@@ -20,6 +20,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Sends command results to clients, with all results since the last flush in one frame per connection. A session is
  * watched from its first command on. A result that no client awaits is harmless.
+ *
  * <p>Owned by the apply thread.
  */
 public final class ClientOutcomes {
@@ -51,6 +52,7 @@ public final class ClientOutcomes {
 
     /**
      * Creates the sender.
+     *
      * @param gatheredBytesMax the maximum size of a frame of batched results; a client that is unaware of raised limits
      *     must be able to read it
      * @param answerBytesMax the maximum size of one result, which gets its own frame if necessary

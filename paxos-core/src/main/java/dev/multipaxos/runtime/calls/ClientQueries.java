@@ -26,6 +26,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Serves the queries of remote clients, on the leader or a follower. Each query counts against a {@link Room} budget
  * until it completes.
+ *
  * <p>Owned by the event loop. Like every read, a query runs on the apply thread.
  */
 final class ClientQueries {
@@ -69,6 +70,7 @@ final class ClientQueries {
 
     /**
      * Accepts a query, or responds with the reason for rejecting it.
+     *
      * @param leader the leader's id, or 0
      */
     void add(long connection, Caller caller, ClientMessage.Query query, int leader, long nowNanos) {

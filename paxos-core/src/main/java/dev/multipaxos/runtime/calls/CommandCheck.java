@@ -22,6 +22,7 @@ public final class CommandCheck implements Job {
     public interface Receiver {
         /**
          * Handles the result of the validation, on the event loop.
+         *
          * @param pieces the accepted and the rejected commands
          * @param leading whether this node is now the leader
          * @param leader the leader's id, or 0
@@ -33,6 +34,7 @@ public final class CommandCheck implements Job {
     interface Permitted {
         /**
          * Handles the application's decision, on the event loop.
+         *
          * @param refusal the reason for a denial; null if the action is allowed
          * @param leading whether this node is now the leader
          * @param leader the leader's id, or 0
@@ -65,6 +67,7 @@ public final class CommandCheck implements Job {
 
         /**
          * Delivers the result, on the event loop.
+         *
          * @param leading whether this node is now the leader
          * @param leader the leader's id, or 0
          */

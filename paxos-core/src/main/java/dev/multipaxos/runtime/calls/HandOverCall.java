@@ -10,6 +10,7 @@ public final class HandOverCall extends Call<Integer> {
 
     /**
      * Creates a call that has already been counted against its budget.
+     *
      * @param room that budget
      * @param to the target, or 0 for the most up-to-date member
      */

@@ -58,6 +58,7 @@ public final class PendingReads {
 
     /**
      * Creates an empty set of reads.
+     *
      * @param lease provides the lease state and the time
      * @param retryNanos how long to wait for a response
      * @param pauseNanos how long to wait after a refusal
@@ -110,6 +111,7 @@ public final class PendingReads {
 
     /**
      * Requests a read index for the waiting reads, if a source is available. Called once per turn.
+     *
      * @param mayAskMembers whether all members support quorum reads, and this node may vote
      * @param nowNanos the time of the turn
      */

@@ -10,6 +10,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Received commands, validated and split at command boundaries into pieces that fit into a batch. The bytes are copied
  * only if most of them are rejected, so that a few bytes do not retain a large frame.
+ *
  * @param pieces the pieces; each is within the size limit or holds a single command
  * @param count the number of commands in all pieces
  * @param refused the rejected commands, which are in no piece
@@ -19,12 +20,14 @@ record Pieces(List<Piece> pieces, int count, List<Refused> refused, List<Long> s
 
     /**
      * Consecutive commands.
+     *
      * @param commands the commands, in the layout of {@link Commands}
      */
     record Piece(Bytes commands, int count) {}
 
     /**
      * A command that must not enter the log.
+     *
      * @param why the human-readable reason, truncated because it may come from the application
      */
     record Refused(long session, long sequence, String why) {
@@ -44,6 +47,7 @@ record Pieces(List<Piece> pieces, int count, List<Refused> refused, List<Long> s
 
     /**
      * Validates and splits commands.
+     *
      * @param command a reader that is positioned before the first command
      * @param pieceBytesMax the maximum size of a piece
      * @param judge decides which commands are rejected

@@ -12,6 +12,7 @@ import dev.multipaxos.wire.CommandReader;
 /**
  * Completes the local application's calls when their commands are executed on this node, and notifies the event loop
  * when the node's session is opened or lost. The calls belong to {@link PendingProposals}.
+ *
  * <p>Owned by the apply thread.
  */
 public final class ProposalOutcomes {
@@ -39,6 +40,7 @@ public final class ProposalOutcomes {
 
     /**
      * Creates the handler.
+     *
      * @param session this node's session; owned by the event loop, except for the calls that are completed here
      * @param mailbox receives the session events for the loop
      */
@@ -65,6 +67,7 @@ public final class ProposalOutcomes {
 
     /**
      * Handles the result of an executed command.
+     *
      * @return whether the command belongs to this node's session
      */
     boolean ended(CommandReader command, Status status, Bytes answer) {

@@ -13,6 +13,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * A proposed command and its progress toward the log. Except for its completion, the event loop owns the call and
  * reports each event to it; this class derives the resulting state.
+ *
  * @param <R> the result type
  */
 public final class ProposeCall<R> extends Call<R> implements NumberedCall {
@@ -97,6 +98,7 @@ public final class ProposeCall<R> extends Call<R> implements NumberedCall {
 
     /**
      * Records that forwarding failed. The command is resent like one that was lost in transit.
+     *
      * @param sinceNanos the time at which it counts as sent; an earlier time causes an earlier retry
      */
     public void notForwarded(long sinceNanos) {

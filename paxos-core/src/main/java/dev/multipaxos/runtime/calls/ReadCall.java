@@ -13,6 +13,7 @@ import java.util.function.Function;
 
 /**
  * A read by the local application.
+ *
  * @param <T> the result type
  */
 public final class ReadCall<T> extends Call<T> implements ReadTask {

@@ -17,6 +17,7 @@ public final class SlotsCall extends Call<List<LogSlot>> {
 
     /**
      * Creates a call that has already been counted against its budget.
+     *
      * @param room that budget
      * @param count the maximum number of slots
      */

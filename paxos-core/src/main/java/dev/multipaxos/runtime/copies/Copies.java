@@ -108,6 +108,7 @@ public final class Copies {
 
     /**
      * Creates the detector.
+     *
      * @param program the fingerprint of the code that this node runs
      * @param patienceNanos how long to wait for members that report no digest
      */

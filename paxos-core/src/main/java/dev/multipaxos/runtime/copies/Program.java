@@ -29,6 +29,7 @@ import org.slf4j.LoggerFactory;
  * A fingerprint of the code that a member runs. Members that run different code may encode equal results differently
  * without either being wrong, and such a release need not change the application version. The fingerprint therefore
  * covers the classes themselves and the Java version. It does not cover configuration.
+ *
  * @param id a hash of the classes, the Java version and the application version
  * @param isKnown whether the classes were found; if not, equal ids prove nothing
  */
@@ -52,6 +53,7 @@ public record Program(long id, boolean isKnown) {
 
     /**
      * Computes the fingerprint of this process. The central directory of each jar is read once per process.
+     *
      * @param machine the class of the state machine
      * @param version the version that the application declares
      */

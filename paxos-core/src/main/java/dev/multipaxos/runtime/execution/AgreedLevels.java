@@ -23,6 +23,7 @@ public final class AgreedLevels {
 
     /**
      * Starts with the levels that every version supports.
+     *
      * @param node this node's id, for error messages
      * @param own the levels that this node supports
      */
@@ -38,6 +39,7 @@ public final class AgreedLevels {
 
     /**
      * Raises the levels to those in the log, a snapshot, the state machine's own store or the bootstrap configuration.
+     *
      * @param where the source of the levels, for the error message
      * @param levels the levels that all members support from there on
      * @throws IllegalStateException if this node does not support them, and so must not execute later slots
@@ -49,6 +51,7 @@ public final class AgreedLevels {
 
     /**
      * Checks that this node supports the data that it is about to read.
+     *
      * @param where the source of the data, for the error message
      * @param needed the levels that the data requires
      * @throws IllegalStateException if this node does not support them
@@ -81,6 +84,7 @@ public final class AgreedLevels {
 
     /**
      * Describes what a node lacks, and how to fix that.
+     *
      * @param own the levels that the node supports, which do not cover the required ones
      * @param needed the required levels
      * @return the end of a sentence whose subject is the node

@@ -9,6 +9,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The future that a call returns to the application, and the type of the stages chained to it. Waiting for it on the
  * thread that must complete it would deadlock, so such a wait fails immediately with an explanation.
+ *
  * @param <T> the result type
  */
 public final class CallFuture<T> extends CompletableFuture<T> {
@@ -17,6 +18,7 @@ public final class CallFuture<T> extends CompletableFuture<T> {
 
     /**
      * Creates an incomplete future.
+     *
      * @param endsHere returns whether the calling thread is the one that will complete it
      */
     public CallFuture(BooleanSupplier endsHere) {

@@ -26,6 +26,7 @@ public final class ChosenMembers {
 
     /**
      * Starts with the membership of an empty log.
+     *
      * @param founders the initial members
      */
     public ChosenMembers(Configuration founders) {
@@ -37,6 +38,7 @@ public final class ChosenMembers {
     /**
      * Replaces the initial members when the bootstrap configuration is corrected, while the log is still empty ({@code
      * docs/decisions/0032-founded-anew-until-it-has-voted.md}).
+     *
      * @param founders the corrected initial members
      */
     public void foundAnew(Configuration founders) {

@@ -9,6 +9,7 @@ import java.util.OptionalLong;
 
 /**
  * The digests of this node's results and state for one interval of the log.
+ *
  * @param from the first slot
  * @param upTo the last slot
  * @param commands the number of hashed results; 0 if this node has not executed all of the commands
@@ -36,6 +37,7 @@ public record Interval(
 
     /**
      * Builds the message that reports these digests to other members.
+     *
      * @param program the fingerprint of the code that this node runs
      */
     public Edge.CopyDigest digest(long program) {
@@ -44,6 +46,7 @@ public record Interval(
 
     /**
      * Finds the first command whose result differs on another member, as precisely as the marks allow.
+     *
      * @param theirs the other member's differing digest of this interval
      * @return a human-readable description of the command or the range of commands
      */

@@ -17,6 +17,7 @@ import org.slf4j.Logger;
  * Computes digests of the state machine's results and state for each interval of the log, so that members can detect
  * divergence ({@code docs/decisions/0043-copies-that-differ.md}). Interval boundaries follow from log time, and so are
  * the same on every member.
+ *
  * <p>Owned by the apply thread.
  */
 public final class Intervals {
@@ -61,6 +62,7 @@ public final class Intervals {
 
     /**
      * Creates the accumulator. The results of the interval that is already in progress are not compared.
+     *
      * @param millis the length of an interval, in log time
      * @param time measures the duration of the application's digest
      * @param ended receives each completed interval
@@ -143,6 +145,7 @@ public final class Intervals {
 
     /**
      * Lowers the number of marks, which locate the first differing result. Call it before the first command.
+     *
      * @param most a power of two, at least 2; the same on every member
      */
     public void keepMarks(int most) {

@@ -13,6 +13,7 @@ public interface Outcomes {
 
     /**
      * Handles the result of a command.
+     *
      * @param command a reader positioned at the command; it advances when this method returns
      * @param answer the state machine's result, or the 8-byte id of a session that was opened
      */

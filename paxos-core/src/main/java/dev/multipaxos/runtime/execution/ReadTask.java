@@ -15,6 +15,7 @@ public interface ReadTask {
 
     /**
      * Fails the read because its deadline has passed. Called by the event loop.
+     *
      * @param why a human-readable description of what the read was waiting for
      */
     void expire(String why);
@@ -27,6 +28,7 @@ public interface ReadTask {
 
     /**
      * Runs the read on the apply thread.
+     *
      * @param at the last executed position
      * @param mayAnswer checked after the query, before its result is returned
      * @return false if the result must not be returned, and the read must be retried

@@ -15,6 +15,7 @@ public final class ReplacedJar {
 
     /**
      * Suggests the first remedy to try.
+     *
      * @param thrown the failure of a state machine, a codec or a snapshot
      * @return a sentence followed by a space; empty if no class is missing
      */

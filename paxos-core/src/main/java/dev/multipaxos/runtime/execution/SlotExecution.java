@@ -8,6 +8,7 @@ public interface SlotExecution {
 
     /**
      * Executes a slot.
+     *
      * @param slot the slot, which directly follows the previous one
      * @param value its chosen value
      * @param outcomes receives the result of each command

@@ -18,6 +18,7 @@ import org.slf4j.Logger;
 /**
  * Restores the replicated state from a stored snapshot. The snapshot is read twice: first to verify it, and then by the
  * state machine, which therefore never sees corrupt data. Used by the thread that executes the log.
+ *
  * @param store the store that holds the snapshot
  * @param founding the bootstrap configuration, which the snapshot must match
  * @param execution the state to restore
@@ -27,12 +28,14 @@ public record SnapshotRestorer(SnapshotStore store, FoundingRecord founding, Exe
 
     /**
      * A restored snapshot.
+     *
      * @param unreadBytes the number of trailing bytes that the state machine did not read
      */
     public record Restored(SnapshotPart.Header header, long unreadBytes) {}
 
     /**
      * Verifies and restores a snapshot, and then promotes it, because the log may lack the slots that it covers.
+     *
      * @throws StorageException if the snapshot is missing, corrupt or invalid; nothing was changed
      * @throws IllegalStateException if this node does not support the snapshot's levels, in which case nothing was
      *     changed; or if the state machine failed to restore it, which leaves the state undefined
@@ -47,6 +50,7 @@ public record SnapshotRestorer(SnapshotStore store, FoundingRecord founding, Exe
 
     /**
      * Verifies and promotes a snapshot without restoring it.
+     *
      * @return the snapshot's header
      * @throws StorageException if the snapshot is missing, corrupt or invalid; nothing was changed
      */
@@ -79,6 +83,7 @@ public record SnapshotRestorer(SnapshotStore store, FoundingRecord founding, Exe
     /**
      * Verifies and restores a snapshot without promoting it. If the state machine fails, a dispensable snapshot is
      * discarded.
+     *
      * @param dispensable returns whether the next start can do without the unpromoted snapshot; called after the state
      *     machine has failed
      * @throws StorageException for the same reasons as {@link #restore}
@@ -165,6 +170,7 @@ public record SnapshotRestorer(SnapshotStore store, FoundingRecord founding, Exe
 
     /**
      * Verifies the newest promoted snapshot from end to end. Only then may another snapshot be deleted in its favor.
+     *
      * @return its slot; 0 if there is none, or if it cannot be read completely
      */
     public static long soundUpTo(SnapshotStore store, int group) {

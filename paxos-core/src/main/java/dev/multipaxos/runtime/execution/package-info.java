@@ -2,6 +2,7 @@
  * The replicated state: executes chosen slots, serves reads, and captures and restores snapshots. Start reading at
  * {@link dev.multipaxos.runtime.execution.Execution}, then {@link dev.multipaxos.runtime.execution.Applier}, the thread
  * that runs it.
+ *
  * <p>Callers must pass each slot exactly once, in order. Once the node runs, only the apply thread may access the state
  * machine.
  */

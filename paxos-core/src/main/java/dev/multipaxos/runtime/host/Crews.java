@@ -10,6 +10,7 @@ import java.util.function.Consumer;
 
 /**
  * The worker pools that a host's groups share.
+ *
  * @param apply opens groups and runs their state machines
  * @param catalog runs the catalog's state machine, so that a hung application state machine cannot delay it
  * @param check decodes commands before they enter a log

@@ -194,6 +194,7 @@ public final class HostCalls {
 
     /**
      * Calls a group as soon as it runs on this host. The group may have just been created on another host.
+     *
      * @param call receives the group and the remaining time until the deadline
      */
     public <S extends StateMachine<C, R>, C, R, T> CompletableFuture<T> whenOpen(
