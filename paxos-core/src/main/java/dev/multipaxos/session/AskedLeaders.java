@@ -5,63 +5,60 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 
 /**
- * Which leaders were asked for a change of the members and may still propose it. A leader goes on for a while with what it was asked for last, and
- * what it has proposed another may find. So a change that is taken back is known not to happen only when each of them has said so.
- *
+ * Tracks the leaders that were asked for a membership change and may still propose it. A leader keeps working on its
+ * latest request for a while, and a later leader may recover what it proposed. A withdrawn change is therefore known
+ * not to take effect only after each of these leaders has confirmed that.
  * <p>Not thread-safe.
  */
 public final class AskedLeaders {
 
-    /** So long before its deadline a change is taken back that is not in the log, in nanoseconds: its end is known by then. */
+    /**
+     * How long before its deadline a change that is not in the log is withdrawn, so that its outcome is known by the
+     * deadline.
+     */
     private static final long WITHDRAW_NANOS = 500_000_000;
 
-    /** So long a leader has to confirm that it has let go of what was cancelled, in nanoseconds: there may be none any more. */
+    /**
+     * How long to wait for a leader to confirm that it dropped a cancelled change. There may be no leader left to
+     * confirm.
+     */
     private static final long CONFIRM_NANOS = 5_000_000_000L;
 
     private final long change;
     private final Set<Integer> asked = new TreeSet<>();
     private boolean withdrawn;
     private boolean cancelled;
-    private long cancelledNanos; // since then
+    private long cancelledNanos; // when the cancellation was first seen
 
     /**
-     * Begins with none.
-     *
+     * Creates a tracker with no leaders.
      * @param change the id of the change
      */
     public AskedLeaders(long change) {
         this.change = change;
     }
 
-    /**
-     * A leader is asked.
-     *
-     * @param node its id
-     */
+    /** Records that the change was sent to a leader. */
     public void ask(int node) {
         asked.add(node);
     }
 
-    /**
-     * A leader has said that it does not propose the change, and will not.
-     *
-     * @param node its id
-     */
+    /** Records that a leader reported that it is not proposing the change and never will. */
     public void refused(int node) {
         asked.remove(node);
     }
 
-    /** {@return whether nobody may propose it any more} */
+    /** {@return whether no leader can still propose the change} */
     public boolean areNone() {
         return asked.isEmpty();
     }
 
     /**
-     * Looks whether it is time to take the change back.
-     *
-     * @param cancelled whether it is not wanted any more
-     * @param leftNanos the time to its deadline
-     * @return whether it is withdrawn: that is to be said to the leader in place of the wish, from now on
+     * Withdraws the change if it was cancelled or its deadline is near.
+     * @param cancelled whether the caller cancelled the change
+     * @param leftNanos the time until the deadline
+     * @return whether the change is withdrawn; from then on, the withdrawal must be sent to the leader instead of the
+     *     request
      */
     public boolean withdraw(boolean cancelled, long leftNanos) {
         withdrawn |= cancelled || leftNanos <= WITHDRAW_NANOS;
@@ -69,11 +66,10 @@ public final class AskedLeaders {
     }
 
     /**
-     * Looks whether a change that is not wanted any more is over for whoever wanted it.
-     *
-     * @param cancelled whether it is not wanted any more
-     * @param nowNanos the time
-     * @return whether every leader has let go of it, or none has answered for long
+     * Checks whether the caller can stop waiting for a cancelled change.
+     * @param cancelled whether the caller cancelled the change
+     * @param nowNanos the current time
+     * @return whether the change is cancelled and either every leader has dropped it or the confirmation has timed out
      */
     public boolean isOver(boolean cancelled, long nowNanos) {
         if (cancelled && !this.cancelled) {
@@ -83,32 +79,29 @@ public final class AskedLeaders {
         return cancelled && (areNone() || nowNanos - cancelledNanos >= CONFIRM_NANOS);
     }
 
-    /** {@return whether it is withdrawn} */
     public boolean isWithdrawn() {
         return withdrawn;
     }
 
     /**
-     * Says that a change may take effect though nobody waits for it any more.
-     *
-     * @param why why not
-     * @return the same, for people, with who may propose it, and what to do
+     * Builds the message for a change that may take effect although the caller no longer waits for it.
+     * @param why why the caller stopped waiting
+     * @return the reason, followed by the leaders that may propose the change and what to do next
      */
     public String mayGoOn(String why) {
         return why + ". But " + this + " asked, too, and may have put it into the log" + again();
     }
 
-    /** {@return how to learn what becomes of the change, as the end of a text} */
+    /** {@return a message suffix that explains how to find out the outcome of the change} */
     public String again() {
         return ". To learn how it ends, ask for it again with withId(" + change + "L)";
     }
 
     /**
-     * Says why a change ends that is not in the log.
-     *
-     * @param cancelled whether it is not wanted any more; else its deadline is near
-     * @param waited what it has waited for
-     * @return the reason, for people
+     * Explains why a change that is not in the log has ended.
+     * @param cancelled true if the change was cancelled, false if its deadline is near
+     * @param waited what the change was waiting for
+     * @return a human-readable reason
      */
     public static String reason(boolean cancelled, String waited) {
         return cancelled
@@ -116,7 +109,7 @@ public final class AskedLeaders {
                 : "the members were not changed before the deadline: " + waited;
     }
 
-    /** {@return who they are, as the subject of a sentence in the past} */
+    /** {@return the leaders as the start of a sentence, such as "node 1 was"} */
     @Override
     public String toString() {
         String nodes = asked.stream().map(String::valueOf).collect(Collectors.joining(", "));

@@ -8,24 +8,22 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A client's half of a session ({@code docs/internals/protocol.md} §10): whether there is one, and the calls that are open in it, numbered
- * 1, 2, 3 …. From the lowest open number to the highest there is at most a window, as members refuse what is further ahead. When
- * one session is lost, the next may be opened in its place, and numbers begin anew.
- *
- * <p>What its two users do differently is not here. A member ({@code PendingProposals}) learns from its own log how a command
- * ended, on the thread that executes it. Nobody tells it whether a request waits in the leader's queue, so it asks for a session
- * again only after ever longer times. A client that is no member ({@code CommandCalls}) has one thread and one connection, on which
- * it is told of each frame that was refused.
- *
- * <p>Owned by one thread. Where a method says so another one may call it, too: whoever takes a call out ends it.
- *
- * @param <C> calls
+ * The client side of a session ({@code docs/internals/protocol.md} §10). Tracks whether a session exists and its
+ * pending calls, which are numbered from 1. The pending sequence numbers span at most one window, because members
+ * reject commands that are further ahead. After a session is lost, a new one may be opened, and numbering restarts.
+ * <p>This class contains only what its two users share. A member ({@code PendingProposals}) learns the outcome of a
+ * command from its own log, on the apply thread. It cannot know whether a request is waiting in the leader's queue, so
+ * it retries a session request with increasing backoff. A remote client ({@code CommandCalls}) has one thread and one
+ * connection, on which it is notified of each rejected frame.
+ * <p>Owned by one thread, except for methods that state otherwise. The thread that removes a call must complete it.
+ * @param <C> the call type
  */
 public final class ClientSession<C extends NumberedCall> {
 
     /**
-     * Where the calls from a number on are, by their numbers modulo the size. Calls never move to a larger ring, since
-     * another thread may just take them out: earlier ones stay where they are.
+     * Holds the calls with sequence numbers from {@code from} on, indexed by sequence modulo the size. Calls are never
+     * moved to a larger ring, because another thread may be removing them concurrently. Earlier calls stay in the
+     * previous ring.
      */
     private record Ring<C>(
             AtomicReferenceArray<@Nullable C> calls,
@@ -47,15 +45,15 @@ public final class ClientSession<C extends NumberedCall> {
     private final int window; // a power of two
     private volatile Ring<C> open;
     private volatile long id; // 0: there is no session
-    private volatile long nonce; // of the OPEN that is not answered yet; 0: none
+    private volatile long nonce; // of the pending OPEN; 0 if there is none
     private long next = 1;
-    private long floor = 1; // no call below it is open
+    private long floor = 1; // no call with a lower sequence is pending
     private long saidNanos;
 
     /**
-     * Begins without a session.
-     *
-     * @param window how far the newest command may be ahead of the oldest open one, as the members have it; a power of two
+     * Creates an instance without a session.
+     * @param window how far the newest command may be ahead of the oldest pending one; a power of two that matches the
+     *     members' setting
      */
     public ClientSession(int window) {
         this.window = window;
@@ -66,7 +64,7 @@ public final class ClientSession<C extends NumberedCall> {
         return new Ring<>(new AtomicReferenceArray<>(Math.min(window, PLACES_AT_FIRST)), 0, null);
     }
 
-    // ---- opened, kept alive, lost
+    // ---- session lifecycle
 
     /** {@return the session's id; 0 if there is none. Any thread} */
     public long id() {
@@ -78,17 +76,17 @@ public final class ClientSession<C extends NumberedCall> {
         return id != 0;
     }
 
-    /** {@return the number of the {@code OPEN} that is not answered yet; 0 if there is none. Any thread} */
+    /** {@return the nonce of the pending {@code OPEN}; 0 if there is none} Any thread. */
     public long nonce() {
         return nonce;
     }
 
     /**
-     * Asks for a session, again if need be.
-     *
-     * @param nonces draws the number by which the answer is known: one for all tries, so that the answer to any of them will do
-     * @param nowNanos when it is sent
-     * @return what to send
+     * Creates the command that requests a session, or that retries the request.
+     * @param nonces generates the random number that identifies the response. All attempts share one nonce, so that the
+     *     response to any of them is accepted
+     * @param nowNanos the time at which the command is sent
+     * @return the command to send
      */
     public Command ask(LongSupplier nonces, long nowNanos) {
         if (nonce == 0) {
@@ -99,11 +97,10 @@ public final class ClientSession<C extends NumberedCall> {
     }
 
     /**
-     * A session was opened.
-     *
-     * @param asked the number of the {@code OPEN}
-     * @param opened the session's id
-     * @return whether it is this one, and the first answer
+     * Handles the response to an {@code OPEN}.
+     * @param asked the nonce of the {@code OPEN}
+     * @param opened the id of the new session
+     * @return whether this is the first response to this client's request
      */
     public boolean opened(long asked, long opened) {
         if (id != 0 || asked != nonce) {
@@ -117,44 +114,43 @@ public final class ClientSession<C extends NumberedCall> {
         return true;
     }
 
-    /** {@return whether nothing was said for longer than that, in the session or to open it} */
+    /** {@return whether more than {@code forNanos} have passed since the last command or session request was sent} */
     public boolean isSilent(long nowNanos, long forNanos) {
         return nowNanos - saidNanos > forNanos;
     }
 
-    /** {@return when something was said last} */
+    /** {@return when the last command or session request was sent} */
     public long saidNanos() {
         return saidNanos;
     }
 
-    /** Something is said in the session, which keeps it alive. */
+    /** Records that a command was sent, which keeps the session alive. */
     public void said(long nowNanos) {
         saidNanos = nowNanos;
     }
 
     /**
-     * The session is gone.
-     *
-     * @param each gets the calls that were open in it, in their order
+     * Marks the session as lost.
+     * @param each receives the session's pending calls, in order
      */
     public void lost(Consumer<? super C> each) {
         id = 0;
         takeAll(each);
     }
 
-    // ---- numbers
+    // ---- sequence numbers
 
-    /** {@return whether there is a session, and a number in it for one more call} */
+    /** {@return whether there is a session and its window allows one more call} */
     public boolean hasRoom() {
         return id != 0 && next - floor < window;
     }
 
-    /** {@return the number that the next call gets} */
+    /** {@return the sequence number for the next call} */
     public long next() {
         return next;
     }
 
-    /** Adds a call that has got the {@linkplain #next next number}. From now on it can be found. */
+    /** Adds a call that was assigned the {@linkplain #next next sequence number}, and makes it visible to lookups. */
     public void add(C call) {
         Ring<C> ring = open;
         int places = ring.calls().length();
@@ -162,50 +158,56 @@ public final class ClientSession<C extends NumberedCall> {
             ring = new Ring<>(new AtomicReferenceArray<>(Math.min(window, GROWTH * places)), next, ring);
             open = ring;
         }
-        // Whoever hears of its command does so through a hand-over behind this.
+        // A lazy write suffices: other threads learn of the command only through a later synchronized hand-off.
         ring.calls().lazySet(ring.index(next), call);
         next++;
     }
 
-    /** {@return the lowest number that is open, or the next one, as of {@link #raiseFloor}: what is below is acknowledged} */
+    /**
+     * {@return the lowest pending sequence number, or the next one if none is pending, as of the last {@link
+     * #raiseFloor}} All lower numbers are acknowledged.
+     */
     public long floor() {
         return floor;
     }
 
-    /** Notices which calls have ended. */
+    /** Advances the floor past completed calls. */
     public void raiseFloor() {
         while (floor < next && at(floor) == null) {
             floor++;
         }
     }
 
-    // ---- open calls
+    // ---- pending calls
 
     /**
-     * Looks a call up. Any thread; another than the owner's must see for itself whether the call is of the session that it means.
-     *
-     * @param sequence the call's number
-     * @return the open call with that number; null if there is none
+     * Looks up a call. Any thread may call this, but a thread other than the owner must check that the call belongs to
+     * the expected session.
+     * @param sequence the call's sequence number
+     * @return the pending call; null if there is none
      */
     public @Nullable C find(long sequence) {
         C call = at(sequence);
         return call != null && call.sequence() == sequence ? call : null;
     }
 
-    /** {@return whether the call was open, and now is no more: then the caller ends it. Any thread} */
+    /**
+     * Removes a call atomically. Any thread.
+     * @return whether the call was pending, in which case the caller must complete it
+     */
     public boolean take(C call) {
         Ring<C> ring = open.of(call.sequence());
         return ring.calls().compareAndSet(ring.index(call.sequence()), call, null);
     }
 
-    /** Takes a call out that is open, where no other thread takes any: without the price of {@link #take}. */
+    /** Removes a pending call. Cheaper than {@link #take}, but only safe if no other thread removes calls. */
     public void remove(C call) {
         Ring<C> ring = open.of(call.sequence());
         ring.calls().lazySet(ring.index(call.sequence()), null);
         raiseFloor();
     }
 
-    /** Shows the open calls, in their order; they may be taken out meanwhile. */
+    /** Visits the pending calls in order. Calls may be removed during the iteration. */
     public void forEach(Consumer<? super C> each) {
         for (long sequence = floor; sequence < next; sequence++) {
             C call = at(sequence);
@@ -215,7 +217,7 @@ public final class ClientSession<C extends NumberedCall> {
         }
     }
 
-    /** Shows the open calls, in no order. Any thread. */
+    /** Visits the pending calls in no particular order. Any thread. */
     public void forEachUnordered(Consumer<? super C> each) {
         for (Ring<C> ring = open; ring != null; ring = ring.before()) {
             for (int index = 0; index < ring.calls().length(); index++) {
@@ -227,7 +229,7 @@ public final class ClientSession<C extends NumberedCall> {
         }
     }
 
-    /** Takes all calls out. */
+    /** Removes all calls. */
     public void takeAll(Consumer<? super C> each) {
         for (; floor < next; floor++) {
             Ring<C> ring = open.of(floor);
@@ -238,7 +240,7 @@ public final class ClientSession<C extends NumberedCall> {
         }
     }
 
-    /** Gives back the memory that many open calls have needed, if none is open. */
+    /** Releases the memory used by a burst of calls, if no call is pending. */
     public void shrink() {
         if (floor == next && open.before() != null) {
             open = smallest();

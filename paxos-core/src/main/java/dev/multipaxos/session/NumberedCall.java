@@ -1,8 +1,8 @@
 package dev.multipaxos.session;
 
-/** A call that waits for the end of a command, and knows the command's number. */
+/** A call that waits for the outcome of a command and knows the command's sequence number. */
 public interface NumberedCall {
 
-    /** {@return the number in its session; 0 while it has none} */
+    /** {@return the sequence number in the session; 0 until one is assigned} */
     long sequence();
 }

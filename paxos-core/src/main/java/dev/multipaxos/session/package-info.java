@@ -1,6 +1,6 @@
 /**
- * A client's half of a session, for the applications of members and for clients that are none. The members' half, which is
- * replicated, is {@code dev.multipaxos.runtime.session}. Internal to this library.
+ * The client side of a session, used both by applications on members and by remote clients. The replicated server side
+ * is in {@code dev.multipaxos.runtime.session}. Internal to this library.
  */
 @NullMarked
 package dev.multipaxos.session;

@@ -1,13 +1,12 @@
 package dev.multipaxos.spi;
 
 /**
- * A client as its transport knows it.
- *
- * @param name as in {@link Authorizer#permits}
- * @param authorizer says what it may do
+ * A client as identified by the transport.
+ * @param name the client's name, as passed to {@link Authorizer#permits}
+ * @param authorizer decides which actions the client may perform
  */
 public record Caller(String name, Authorizer authorizer) {
 
-    /** Somebody of whom nothing is known, and who may do everything. */
+    /** An anonymous client that may perform every action. */
     public static final Caller ANYBODY = new Caller("", (client, action) -> true);
 }

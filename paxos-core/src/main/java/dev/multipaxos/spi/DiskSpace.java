@@ -1,43 +1,40 @@
 package dev.multipaxos.spi;
 
 /**
- * How much room a storage has left.
- *
- * @param level what that means for the node
- * @param usableBytes how many bytes this process can still write; {@link Long#MAX_VALUE} if there is no end to them or nobody
- *     knows
- * @param reason why the level is not {@link Level#PLENTY}, for people: the numbers that decide, and the setting that they come from;
- *     empty if there is nothing to say
+ * The free space of a storage.
+ * @param level how the free space affects the node
+ * @param usableBytes how many bytes this process can still write; {@link Long#MAX_VALUE} if unlimited or unknown
+ * @param reason a human-readable explanation of why the level is not {@link Level#PLENTY}, with the deciding numbers
+ *     and the setting that they come from; empty if there is none
  */
 public record DiskSpace(Level level, long usableBytes, String reason) {
 
-    /** What the room that is left means for the node. */
+    /** How the free space affects the node. */
     public enum Level {
-        /** There is room. */
+        /** There is enough free space. */
         PLENTY,
-        /** It gets less: somebody should know. Nothing else changes. */
+        /** Free space is running low and an operator should be warned. The node works as usual. */
         LOW,
         /**
-         * What is left is for promises and snapshots: the node takes no values, and does not lead, until there is room again. It
-         * goes on to promise, to answer, and to vote where nothing is stored.
+         * The remaining space is reserved for promises and snapshots. The node accepts no values and does not lead
+         * until space is freed. It continues to promise, to respond, and to cast votes that store nothing.
          */
         FULL
     }
 
-    /** A storage that does not fill, or does not know. */
+    /** The free space of a storage that cannot fill up or cannot measure its free space. */
     public static final DiskSpace PLENTY = new DiskSpace(Level.PLENTY, Long.MAX_VALUE);
 
     /**
-     * Describes a storage that has no more to say.
-     *
-     * @param level what the room that is left means for the node
+     * Creates an instance without a reason.
+     * @param level how the free space affects the node
      * @param usableBytes how many bytes this process can still write
      */
     public DiskSpace(Level level, long usableBytes) {
         this(level, usableBytes, "");
     }
 
-    /** {@return whether values must not be taken} */
+    /** {@return whether the node must reject new values} */
     public boolean isFull() {
         return level == Level.FULL;
     }

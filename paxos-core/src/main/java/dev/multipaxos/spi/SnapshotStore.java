@@ -6,36 +6,35 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps snapshots beside the journal, the newest of each group. What is in one is opaque here: bytes, written once from the first
- * to the last, then read from any place. Every part of it carries a checksum, and so does the whole.
- *
- * <p><b>Threads.</b> Any; each {@link Writer} and {@link Reader} is used by one at a time.
- *
- * <p><b>Errors.</b> A failure concerns this snapshot alone: the journal goes on, and so does an older snapshot.
+ * Stores the latest snapshot of each group alongside the journal (write-ahead log). A snapshot is an opaque sequence of
+ * bytes that is written once, sequentially, and can then be read at any offset. Each part of a snapshot has a checksum,
+ * and so does the snapshot as a whole.
+ * <p><b>Threads.</b> Any thread may call the store. Each {@link Writer} and {@link Reader} is used by one thread at a
+ * time.
+ * <p><b>Errors.</b> A failure affects only the snapshot concerned. The journal and any older snapshot remain usable.
  */
 public interface SnapshotStore {
-    /** How much {@link #verify} reads at once: 1 MiB. */
+    /** The number of bytes that {@link #verify} reads per call: 1 MiB. */
     int VERIFY_BYTES = 1024 * 1024;
 
     /**
-     * Which snapshot. Members may write one state differently; whoever has got a part of a snapshot goes on with the same id only.
-     *
+     * Identifies a snapshot. Members may serialize the same state differently, so a partial transfer can only be
+     * resumed from a snapshot with the same id.
      * @param group the group
-     * @param slot the last slot whose effects are in it
-     * @param bytes how many bytes it has
-     * @param checksum CRC-32C of all of them
+     * @param slot the last slot whose effects the snapshot includes
+     * @param bytes the size in bytes
+     * @param checksum the CRC-32C of all bytes
      */
     record Id(int group, long slot, long bytes, int checksum) {}
 
-    /** Takes a snapshot, which does not exist before {@link #commit}. */
+    /** Writes a snapshot. The snapshot does not exist until {@link #commit} is called. */
     interface Writer extends Closeable {
         /**
-         * Adds bytes behind all earlier ones.
-         *
-         * @param source holds them
-         * @param offset the first
-         * @param length how many
-         * @throws StorageException if they could not be written; only {@link #close} may follow
+         * Appends bytes to the snapshot.
+         * @param source the array that contains the bytes
+         * @param offset the index of the first byte
+         * @param length the number of bytes
+         * @throws StorageException if the write failed; only {@link #close} may be called afterwards
          */
         void write(byte[] source, int offset, int length) throws StorageException;
 
@@ -43,69 +42,68 @@ public interface SnapshotStore {
         long position();
 
         /**
-         * Makes it durable: the file, then its name. Afterwards it is what {@link SnapshotStore#latest} says, unless a later one is
-         * there, and older ones of the group go as soon as nobody reads them.
-         *
-         * @return its id
-         * @throws StorageException if that failed; it does not exist
+         * Makes the snapshot durable: first the file, then its name. Afterwards {@link SnapshotStore#latest} returns
+         * this snapshot unless a later one exists. Older snapshots of the group are deleted as soon as they have no
+         * readers.
+         * @return the id of the snapshot
+         * @throws StorageException if the commit failed, in which case the snapshot does not exist
          */
         Id commit() throws StorageException;
 
-        /** Forgets it, unless it was committed. Throws nothing. */
+        /** Discards the snapshot unless it was committed. Never throws. */
         @Override
         void close();
     }
 
-    /** Reads a snapshot, which stays while it is open. */
+    /** Reads a snapshot. The snapshot is not deleted while the reader is open. */
     interface Reader extends Closeable {
-        /** {@return which} */
+        /** {@return the id of the snapshot} */
         Id id();
 
         /**
-         * Reads bytes whose checksums are right.
-         *
-         * @param offset the first
-         * @param maxBytes at most so many; fewer come only at the end
-         * @return the bytes; empty at the end
-         * @throws StorageException with {@link StorageException.Code#DAMAGED} if they are not what was written; with {@link
-         *     StorageException.Code#IO_FAILED} if they cannot be read, which may be otherwise the next time
+         * Reads bytes and verifies their checksums.
+         * @param offset the offset of the first byte
+         * @param maxBytes the maximum number of bytes; fewer are returned only at the end of the snapshot
+         * @return the bytes; empty at the end of the snapshot
+         * @throws StorageException with {@link StorageException.Code#DAMAGED} if the bytes are corrupt; with {@link
+         *     StorageException.Code#IO_FAILED} if they cannot be read, in which case a retry may succeed
          */
         Bytes read(long offset, int maxBytes) throws StorageException;
 
-        /** Lets it go. Throws nothing. */
+        /** Releases the snapshot. Never throws. */
         @Override
         void close();
     }
 
     /**
-     * Begins a snapshot.
-     *
+     * Starts writing a snapshot.
      * @param group the group
-     * @param slot the last slot whose effects are in it
-     * @return what takes it
-     * @throws StorageException if it cannot be begun
+     * @param slot the last slot whose effects the snapshot includes
+     * @return the writer for the snapshot
+     * @throws StorageException if the snapshot cannot be created
      */
     Writer create(int group, long slot) throws StorageException;
 
     /**
-     * Begins a snapshot that is on trial once it is committed: {@link #latest} does not name it, and the one before it stays, until
-     * {@link #settle} says that it counts. Of a group the newest alone is on trial. A store that knows no trial, as this does not,
-     * begins one that counts at once: then nothing is left if no {@code restore} can read it.
-     *
+     * Starts writing a snapshot that is unverified ("on trial") once committed. Until {@link #settle} promotes it,
+     * {@link #latest} does not return it and the previous snapshot is retained. Only the newest snapshot of a group can
+     * be unverified.
+     * <p>The default implementation does not support verification and creates a snapshot that takes effect immediately.
+     * With such a store, there is no fallback if {@code restore} cannot read the snapshot.
      * @param group the group
-     * @param slot the last slot whose effects are in it
-     * @return what takes it
-     * @throws StorageException if it cannot be begun
+     * @param slot the last slot whose effects the snapshot includes
+     * @return the writer for the snapshot
+     * @throws StorageException if the snapshot cannot be created
      */
     default Writer createOnTrial(int group, long slot) throws StorageException {
         return create(group, slot);
     }
 
     /**
-     * Finds the snapshot on trial. May wait for the disk.
-     *
+     * Finds the unverified snapshot of a group. May block on disk I/O.
      * @param group the group
-     * @return which; null if there is none that goes beyond those that count, or if it is damaged or cannot be read now
+     * @return the id; null if no unverified snapshot is newer than the verified ones, or if it is corrupt or currently
+     *     unreadable
      * @throws StorageException if the store is closed
      */
     default @Nullable Id onTrial(int group) throws StorageException {
@@ -113,30 +111,29 @@ public interface SnapshotStore {
     }
 
     /**
-     * Ends a trial: the snapshot counts from now on, as if it had never been on trial. Needs no room on the disk. One that counts
-     * already goes on doing so.
-     *
-     * @param id which
-     * @throws StorageException if it is not there, or that could not be made durable; it may be tried again
+     * Promotes an unverified snapshot to a regular one. Requires no free disk space. Has no effect on a snapshot that
+     * is already a regular one.
+     * @param id the snapshot
+     * @throws StorageException if the snapshot does not exist or the promotion could not be made durable; the call may
+     *     be retried
      */
     default void settle(Id id) throws StorageException {}
 
     /**
-     * Ends a trial the other way: no {@code restore} will be shown the snapshot again. Needs no room on the disk.
-     *
-     * @param id which
-     * @param failed whether {@code restore} failed over it; else it has left a part unread
-     * @return false if it is not on trial: then it stays what it is
-     * @throws StorageException if that could not be made durable; it may be on trial still, or dismissed, and a later
-     *     start may find either
+     * Discards an unverified snapshot, so that it is never passed to {@code restore} again. Requires no free disk
+     * space.
+     * @param id the snapshot
+     * @param failed true if {@code restore} failed on the snapshot, false if it left part of the snapshot unread
+     * @return false if the snapshot is not unverified, in which case nothing changes
+     * @throws StorageException if the change could not be made durable; the snapshot may then be either unverified or
+     *     dismissed, and a later start may find it in either state
      */
     default boolean dismiss(Id id, boolean failed) throws StorageException {
         return false;
     }
 
     /**
-     * {@return whether a snapshot was dismissed that went beyond all that count}
-     *
+     * {@return whether a snapshot newer than all verified snapshots was dismissed}
      * @param group the group
      */
     default boolean hasDismissed(int group) {
@@ -144,8 +141,7 @@ public interface SnapshotStore {
     }
 
     /**
-     * {@return whether {@code restore} failed over a snapshot that went beyond all that count}
-     *
+     * {@return whether {@code restore} failed on a snapshot newer than all verified snapshots}
      * @param group the group
      */
     default boolean hasFailed(int group) {
@@ -153,47 +149,45 @@ public interface SnapshotStore {
     }
 
     /**
-     * Finds the newest snapshot that is whole by its name, header and size. Its bytes are checked as they are read: one that was
-     * found to be damaged is not whole any more. One that could not be read when that was last tried is passed over until {@link
-     * #readAgain} has read it. May wait for the disk.
-     *
+     * Finds the newest snapshot whose name, header and size are intact. The contents are checked as they are read, and
+     * a snapshot that was found to be corrupt no longer counts as intact. A snapshot whose last read failed is skipped
+     * until {@link #readAgain} has read it. May block on disk I/O.
      * @param group the group
-     * @return which; null if there is none
-     * @throws StorageException with {@link StorageException.Code#DAMAGED} if there is a snapshot, but none that is whole; with
-     *     {@link StorageException.Code#IO_FAILED} if the newest of these cannot be read; with
-     *     {@link StorageException.Code#FOREIGN} or {@link StorageException.Code#UNKNOWN_VERSION} if the newest of these is not ours to read
+     * @return the id; null if there is no snapshot
+     * @throws StorageException with {@link StorageException.Code#DAMAGED} if snapshots exist but none is intact; with
+     *     {@link StorageException.Code#IO_FAILED} if the newest of them cannot be read; with {@link
+     *     StorageException.Code#FOREIGN} or {@link StorageException.Code#UNKNOWN_VERSION} if the newest of them belongs
+     *     to another storage or has an unknown format
      */
     @Nullable
     Id latest(int group) throws StorageException;
 
     /**
-     * Tries again what could not be read, which says nothing of what is on the disk: what {@link #latest} passes over for that reason
-     * alone. May wait for the disk.
-     *
+     * Retries the snapshots that {@link #latest} skips only because a read failed. A failed read does not imply that
+     * the data on disk is corrupt. May block on disk I/O.
      * @param group the group
-     * @return the newest of these, of which what could not be read can be read now; null if there is none to be tried
-     * @throws StorageException with {@link StorageException.Code#IO_FAILED} if there is one, and it cannot be read this time either
+     * @return the newest such snapshot whose failed read now succeeds; null if there is none to retry
+     * @throws StorageException with {@link StorageException.Code#IO_FAILED} if there is such a snapshot and it still
+     *     cannot be read
      */
     @Nullable
     Id readAgain(int group) throws StorageException;
 
     /**
-     * Opens a snapshot. May wait for the disk.
-     *
-     * @param id which
-     * @return what reads it; null if it is not there any more, was found to be damaged, or is not to be read before it was tried
-     *     again
-     * @throws StorageException if it cannot be read
+     * Opens a snapshot for reading. May block on disk I/O.
+     * @param id the snapshot
+     * @return the reader; null if the snapshot no longer exists, was found to be corrupt, or must be retried with
+     *     {@link #readAgain} first
+     * @throws StorageException if the snapshot cannot be read
      */
     @Nullable
     Reader open(Id id) throws StorageException;
 
     /**
-     * Reads a snapshot from the first byte to the last and compares the whole with its id; what is restored was read like this
-     * before, so that a state machine never gets half of one.
-     *
+     * Reads an entire snapshot and checks its size and checksum against its id. Every snapshot is checked this way
+     * before it is restored, so that a state machine never receives a partial one.
      * @param reader the snapshot
-     * @throws StorageException with {@link StorageException.Code#DAMAGED} if it is not what was written
+     * @throws StorageException with {@link StorageException.Code#DAMAGED} if the snapshot is corrupt
      */
     static void verify(Reader reader) throws StorageException {
         Id id = reader.id();
@@ -215,10 +209,9 @@ public interface SnapshotStore {
     }
 
     /**
-     * Deletes all snapshots of a group that has left a {@code PaxosHost}. What is being read goes when its last reader
-     * closes it. A crash may leave some. Unless overridden they all stay.
-     *
-     * @param group the group, of which no more are written
+     * Deletes all snapshots of a group that has left a {@code PaxosHost}. An open snapshot is deleted when its last
+     * reader closes. A crash may leave some snapshots undeleted. The default implementation deletes nothing.
+     * @param group the group, for which no more snapshots are written
      * @throws StorageException if the store is closed
      */
     default void remove(int group) throws StorageException {}

@@ -3,41 +3,40 @@ package dev.multipaxos.spi;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
-/** The storage cannot do what it must; the message says which file, what is wrong and what to do. */
+/** Signals a storage failure. The message names the file, the problem and the remedy. */
 public class StorageException extends IOException {
     private static final long serialVersionUID = 1;
 
-    /** What kind of trouble it is; {@code docs/guide/errors.md} says what to do about each. */
+    /** The kind of failure. {@code docs/guide/errors.md} describes how to handle each. */
     public enum Code {
-        /** Another process, or another node in this one, uses it. */
+        /** The storage is in use by another process, or by another node in this process. */
         IN_USE,
-        /** It belongs to another node, or was founded with other members or numbers. */
+        /** The storage belongs to another node, or was bootstrapped with different members or settings. */
         FOREIGN,
-        /** It was written by a version that this one does not know. */
+        /** The storage was written in a format that this version does not support. */
         UNKNOWN_VERSION,
-        /** A file that must be there is not. */
+        /** A required file is missing. */
         MISSING_FILE,
-        /** What is on the disk is not what was written, below a mark that says it was durable. */
+        /** Data that was marked as durable is corrupt. */
         DAMAGED,
-        /** A write or a force failed: nothing is known about what follows the last durable mark until a restart. */
+        /** A write or fsync failed. The state of the data after the last durable mark is unknown until a restart. */
         IO_FAILED
     }
 
     private final Code code;
 
     /**
-     * Reports trouble.
-     *
-     * @param code its kind
-     * @param message which file, what is wrong, what to do
-     * @param cause what the operating system said, if it said anything
+     * Creates an exception.
+     * @param code the kind of failure
+     * @param message names the file, the problem and the remedy
+     * @param cause the error from the operating system, if any
      */
     public StorageException(Code code, String message, @Nullable Throwable cause) {
         super(code + ": " + message, cause);
         this.code = code;
     }
 
-    /** {@return the kind of trouble} */
+    /** {@return the kind of failure} */
     public Code code() {
         return code;
     }

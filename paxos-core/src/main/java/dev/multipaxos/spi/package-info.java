@@ -1,4 +1,7 @@
-/** The two ports, storage and transport, for those who bring their own: bytes and primitives, no protocol type. */
+/**
+ * Service provider interfaces for custom storage and transport implementations. They use only bytes and primitives, and
+ * no protocol types.
+ */
 @NullMarked
 package dev.multipaxos.spi;
 

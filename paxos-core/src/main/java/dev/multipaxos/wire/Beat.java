@@ -9,54 +9,45 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * What a host tells another one every heartbeat, for all their groups together ({@code docs/internals/hosts.md}).
- *
- * @param sender who says it, and how he is
- * @param heard what he has of the receiver
- * @param claims what has changed in which groups he leads
+ * The coalesced heartbeat that one host sends to another on behalf of all their groups ({@code
+ * docs/internals/hosts.md}).
+ * @param sender the sender's identity and health
+ * @param heard what the sender has received from the receiver
+ * @param claims changes to the set of groups that the sender leads
  */
 public record Beat(Sender sender, Heard heard, Claims claims) {
 
     /**
-     * Who sends a beat.
-     *
-     * @param storageId its storage
-     * @param life how often that was opened
+     * The identity and health of the sending host.
+     * @param storageId the id of its storage
+     * @param life the boot count of its storage
      * @param position its durable journal position
-     * @param number counts the heartbeats of this life
-     * @param inTouch the hosts that it hears and that hear it, ascending
-     * @param load what the groups weigh that it leads
-     * @param able whether its disk lets it lead
+     * @param number the sequence number of this heartbeat since the host started
+     * @param inTouch the hosts with which it exchanges heartbeats in both directions, ascending
+     * @param load the total weight of the groups that it leads
+     * @param able whether its disk is healthy enough for it to lead
      */
     public record Sender(
             long storageId, long life, long position, long number, List<Integer> inTouch, long load, boolean able) {}
 
     /**
-     * What the sender has of the receiver.
-     *
-     * @param life of the receiver, in which it was heard; 0 if it was not heard lately
-     * @param number of the last beat
-     * @param claims it has all claims up to this number
-     * @param lacksClaims whether it knows of later ones
+     * Acknowledges what the sender has received from the receiver.
+     * @param life the receiver's boot count in its last heartbeat; 0 if none arrived recently
+     * @param number the sequence number of that heartbeat
+     * @param claims the number up to which the sender has all claims
+     * @param lacksClaims whether the sender knows that it is missing later claims
      */
     public record Heard(long life, long number, long claims, boolean lacksClaims) {}
 
-    /**
-     * The claims that have the numbers above {@code from} and up to {@code to}, but for those that later ones have
-     * replaced.
-     *
-     * @param from the number before the first
-     * @param to the number of the last
-     * @param all the claims
-     */
+    /** The claims numbered above {@code from} and up to {@code to}, except those superseded by later claims. */
     public record Claims(long from, long to, List<Claim> all) {}
 
     /**
-     * That the sender leads a group. It says what a heartbeat would, and holds until another one is made.
-     *
+     * Announces that the sender leads a group. A claim carries the same information as a group heartbeat and is valid
+     * until it is replaced.
      * @param group the group
-     * @param ballot with which it leads; {@link Ballot#ZERO} if it does not any more
-     * @param chosenUpTo a prefix that was chosen while it led with that
+     * @param ballot the leader's ballot; {@link Ballot#ZERO} if the sender no longer leads
+     * @param chosenUpTo the end of a prefix that was chosen while the sender led with this ballot
      */
     public record Claim(int group, Ballot ballot, long chosenUpTo) {
 
@@ -65,7 +56,7 @@ public record Beat(Sender sender, Heard heard, Claims claims) {
         }
     }
 
-    /** The first part of the frame: no other frame has a head of no bytes. */
+    /** The first part of the frame. An empty header identifies a heartbeat, because no other frame has one. */
     public static final Bytes HEAD = Bytes.wrap(new byte[1]);
 
     private static final Parser<HostProto.HostBeat> PARSER = Head.parser(HostProto.HostBeat.parser());
@@ -102,11 +93,9 @@ public record Beat(Sender sender, Heard heard, Claims claims) {
     }
 
     /**
-     * Reads a beat.
-     *
-     * @param frame for which {@link #isIn} holds; anything at all may follow
-     * @return the beat
-     * @throws WireException if it is not valid
+     * Decodes a heartbeat.
+     * @param frame a frame for which {@link #isIn} is true; the rest of it is untrusted
+     * @throws WireException if the frame is invalid
      */
     public static Beat decode(Bytes frame) throws WireException {
         try {
@@ -148,7 +137,7 @@ public record Beat(Sender sender, Heard heard, Claims claims) {
         return claims;
     }
 
-    /** A cast would make the claim one of another group or leader. */
+    /** Checks the range, because a truncating cast would attribute the claim to another group or leader. */
     private static int small(long id) throws WireException {
         if (id != (int) id) {
             throw Head.bad("a claim with the id " + id);

@@ -5,7 +5,8 @@ import dev.multipaxos.bytes.Bytes;
 import java.io.IOException;
 
 /**
- * What follows a head in a frame or record: bytes that are cut by the lengths in the head, in their order, not copied.
+ * The bytes after the header of a frame or record. They are sliced in order, without copying, using the lengths in the
+ * header.
  */
 final class Body {
     private final Bytes bytes;
@@ -16,12 +17,10 @@ final class Body {
     }
 
     /**
-     * Finds the body behind a head, and leaves the parser inside the head.
-     *
-     * @param whole a head behind its length, then a body
-     * @param in a parser of it, at its begin
-     * @return the body
-     * @throws IOException if the head is longer than the whole
+     * Locates the body after a header, and limits the parser to the header.
+     * @param whole a length-prefixed header followed by a body
+     * @param in a parser positioned at the start of {@code whole}
+     * @throws IOException if the header length exceeds the input
      */
     static Body behindHead(Bytes whole, CodedInputStream in) throws IOException {
         int head = in.readRawVarint32();
@@ -35,11 +34,8 @@ final class Body {
     }
 
     /**
-     * Takes the next bytes.
-     *
-     * @param length how many
-     * @return these bytes
-     * @throws WireException if there are not so many
+     * Consumes and returns the next {@code length} bytes.
+     * @throws WireException if fewer bytes remain
      */
     Bytes take(int length) throws WireException {
         if (length < 0 || length > bytes.length() - at) {
@@ -51,9 +47,8 @@ final class Body {
     }
 
     /**
-     * Checks that all of it was taken.
-     *
-     * @throws WireException if something is left
+     * Checks that the entire body was consumed.
+     * @throws WireException if bytes remain
      */
     void end() throws WireException {
         if (at != bytes.length()) {

@@ -19,15 +19,14 @@ import java.io.OutputStream;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The commands, answers and state of the catalog. Stateless; any thread. */
+/** Encodes and decodes the commands, responses and state of the catalog. Stateless and thread-safe. */
 public final class CatalogCodec {
 
     /**
-     * All that a catalog holds.
-     *
-     * @param lastNumber the highest number that a group or a placement was given
-     * @param hosts ascending
-     * @param groups ascending
+     * The complete state of a catalog.
+     * @param lastNumber the highest number assigned to a group or placement
+     * @param hosts the hosts, ascending
+     * @param groups the groups, ascending
      */
     public record State(int lastNumber, List<HostEntry> hosts, List<GroupEntry> groups) {}
 
@@ -70,7 +69,7 @@ public final class CatalogCodec {
                 .toByteArray());
     }
 
-    /** {@return the command in bytes that may be anything at all} */
+    /** Decodes a command from untrusted bytes. */
     public static CatalogCommand decodeCommand(Bytes bytes) throws WireException {
         HostProto.CatalogCommand proto;
         try {
@@ -102,7 +101,7 @@ public final class CatalogCodec {
         };
     }
 
-    /** {@return the answer in bytes that may be anything at all} */
+    /** Decodes a response from untrusted bytes. */
     public static Answer decodeAnswer(Bytes bytes) throws WireException {
         try {
             HostProto.CatalogAnswer proto = Head.parser(HostProto.CatalogAnswer.parser())
@@ -141,7 +140,9 @@ public final class CatalogCodec {
         return new State(head.getLastNumber(), hosts, groups);
     }
 
-    /** Protobuf's own way to read these takes a part for whole that is cut between two fields. */
+    /**
+     * Reads a length-prefixed message. Protobuf's own method accepts a message that is truncated between two fields.
+     */
     private static byte[] nextPart(InputStream in) throws IOException {
         int first = in.read();
         int length = first < 0 ? -1 : CodedInputStream.readRawVarint32(first, in);

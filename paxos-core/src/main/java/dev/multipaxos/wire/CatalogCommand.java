@@ -3,44 +3,46 @@ package dev.multipaxos.wire;
 import java.util.List;
 
 /**
- * What changes the catalog. Each is harmless when it is repeated. {@code heard} are the hosts that its sender is in
- * touch with.
+ * A command that changes the catalog. Every command is idempotent. {@code heard} lists the hosts that the sender can
+ * reach.
  */
 public sealed interface CatalogCommand {
 
     /** A host has started. */
     record Announce(HostEntry host) implements CatalogCommand {}
 
-    /** There shall be a group of this name, on so many hosts. */
+    /** Creates a group with this name on {@code replicas} hosts. */
     record Create(String type, String name, int replicas, List<Integer> heard) implements CatalogCommand {}
 
-    /** A group shall end; by force its name is free at once. */
+    /** Removes a group. With {@code force}, its name is released immediately. */
     record Remove(String name, boolean force) implements CatalogCommand {}
 
     /** A host will never again run a group that is being removed. */
     record Ended(int group, int host) implements CatalogCommand {}
 
-    /** A group shall leave one host, and come to another. */
+    /** Moves a group from one host to another. */
     record Move(String name, int from, int to) implements CatalogCommand {}
 
-    /** The members of a group are those that were to stay when the placement with this number was the newest. */
+    /**
+     * Reports that a group's members now match the placements that were to stay when placement {@code number} was the
+     * newest.
+     */
     record Moved(int group, int number) implements CatalogCommand {}
 
-    /** A host shall lead a group; 0 if any may. */
+    /** Sets the preferred leader of a group; 0 means no preference. */
     record Prefer(String name, int host) implements CatalogCommand {}
 
-    /** All groups shall leave a host. */
+    /** Moves all groups off a host. */
     record Retire(int host, List<Integer> heard) implements CatalogCommand {}
 
-    /** The hosts shall have equally many groups. */
+    /** Rebalances the groups evenly across the hosts. */
     record Spread(List<Integer> heard) implements CatalogCommand {}
 
     /**
-     * What came of a command.
-     *
-     * @param number the group that was meant, or how many are moved
-     * @param refusal why nothing was done; empty if it was
-     * @param passing whether the same command may soon succeed
+     * The result of a command.
+     * @param number the id of the affected group, or the number of groups being moved
+     * @param refusal why the command was rejected; empty on success
+     * @param passing whether the rejection is transient, so that a retry may soon succeed
      */
     record Answer(int number, String refusal, boolean passing) {
 

@@ -3,13 +3,12 @@ package dev.multipaxos.wire;
 import dev.multipaxos.bytes.Bytes;
 
 /**
- * One command as it lies in a batch: the unit that sessions count ({@code docs/internals/protocol.md} §10).
- *
- * @param kind what it is
- * @param session the session it belongs to; for {@link Kind#OPEN} a random number by which the opener knows the answer
- * @param sequence its number in the session, 1, 2, 3 …; 0 for everything but {@link Kind#APPLY}
- * @param acknowledgedBelow the lowest sequence whose answer the client still waits for: answers below it may be forgotten
- * @param payload the application's bytes; empty for everything but {@link Kind#APPLY} and {@link Kind#RAISE}
+ * One command in a batch, and the unit that sessions number ({@code docs/internals/protocol.md} §10).
+ * @param kind the kind of command
+ * @param session the session id; for {@link Kind#OPEN}, a nonce by which the client recognizes the response
+ * @param sequence the number in the session, from 1; 0 for all kinds except {@link Kind#APPLY}
+ * @param acknowledgedBelow the lowest sequence whose result the client still awaits; results below it may be discarded
+ * @param payload the application's bytes; empty for all kinds except {@link Kind#APPLY} and {@link Kind#RAISE}
  */
 public record Command(Kind kind, long session, long sequence, long acknowledgedBelow, Bytes payload) {
 
@@ -17,15 +16,15 @@ public record Command(Kind kind, long session, long sequence, long acknowledgedB
     public enum Kind {
         /** Runs in the state machine, once. */
         APPLY,
-        /** Opens a session; the answer is its id. */
+        /** Opens a session. The result is the session id. */
         OPEN,
         /** Keeps a session from expiring. */
         KEEP_ALIVE,
         /** Ends a session. */
         CLOSE,
         /**
-         * Says what all members can read from here on: {@link Levels} are its payload. Only a leader makes it, alone in its batch, and
-         * only when all members know it.
+         * Raises the feature levels that all members support from this slot on. The payload is the encoded {@link
+         * Levels}. Only a leader creates this command, alone in its batch, and only when all members understand it.
          */
         RAISE
     }

@@ -4,22 +4,21 @@ import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.wire.Command.Kind;
 
 /**
- * Reads the commands of a batch, one after the other, where they lie. For the places that every command passes: a {@link Command}
- * for each was 48 bytes of garbage on every member. What it says is of the present command; whoever keeps one takes {@link #command}.
- *
+ * Iterates over the commands of a batch in place. It is meant for hot paths, where allocating a {@link Command} would
+ * cost 48 bytes of garbage per command on every member. The accessors refer to the current command; use {@link
+ * #command} to retain it.
  * <p>Not thread-safe.
  */
 public final class CommandReader {
     private final Bytes commands;
     private final int count;
-    private int at; // the present command, counted from the first byte of the batch
-    private int next; // the one behind it
+    private int at; // offset of the current command in the batch
+    private int next; // offset of the next command
 
     /**
-     * Stands before the first command.
-     *
-     * @param commands a batch in the layout of {@link Commands}; anything at all may be in it
-     * @throws WireException if the batch is not valid
+     * Creates a reader positioned before the first command.
+     * @param commands an untrusted batch in the layout of {@link Commands}
+     * @throws WireException if the batch is invalid
      */
     public CommandReader(Bytes commands) throws WireException {
         this.count = Commands.count(commands);
@@ -37,9 +36,8 @@ public final class CommandReader {
     }
 
     /**
-     * Goes to the next command. Before the first call there is none to ask about.
-     *
-     * @return false if there is none
+     * Advances to the next command. Must be called once before the accessors are used.
+     * @return false if there are no more commands
      */
     public boolean next() {
         if (next == commands.length()) {
@@ -50,32 +48,32 @@ public final class CommandReader {
         return true;
     }
 
-    /** Goes back to where it began. */
+    /** Repositions the reader before the first command. */
     public void rewind() {
         next = 0;
     }
 
-    /** {@return what the command is} */
+    /** {@return the kind of the current command} */
     public Kind kind() {
         return Commands.kindAt(commands, at);
     }
 
-    /** {@return its session} */
+    /** {@return the session of the current command} */
     public long session() {
         return Commands.sessionAt(commands, at);
     }
 
-    /** {@return its number in the session} */
+    /** {@return the sequence number of the current command} */
     public long sequence() {
         return Commands.sequenceAt(commands, at);
     }
 
-    /** {@return the lowest sequence whose answer the client still waits for} */
+    /** {@return the lowest sequence whose result the client still awaits} */
     public long acknowledgedBelow() {
         return Commands.acknowledgedBelowAt(commands, at);
     }
 
-    /** {@return how many bytes its payload has} */
+    /** {@return the payload size in bytes} */
     public int payloadBytes() {
         return Commands.payloadBytesAt(commands, at);
     }
@@ -85,7 +83,7 @@ public final class CommandReader {
         return commands.slice(at + Commands.OVERHEAD_BYTES, payloadBytes());
     }
 
-    /** {@return how many bytes the whole command has} */
+    /** {@return the encoded size of the command in bytes} */
     public int bytes() {
         return Commands.OVERHEAD_BYTES + payloadBytes();
     }

@@ -10,18 +10,16 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The layout of commands in a batch, one after the other, all numbers big-endian:
- *
+ * Defines the layout of commands in a batch. Commands are consecutive and all numbers are big-endian:
  * <pre>{@code
  * u32 payload length | u8 kind | u64 session | u64 sequence | u64 acknowledgedBelow | payload
  * }</pre>
- *
- * <p>Not Protocol Buffers: a command is never read on its way through the log. Its fields have fixed places, so that a batch is
- * cut by its lengths, batches are joined by copying bytes, and no object is made of a command. What may be
- * said later gets a new kind. Stateless; any thread.
+ * <p>The layout does not use Protocol Buffers, because a command is never parsed on its way through the log. Fixed
+ * field offsets allow batches to be split by length and joined by copying, without allocating an object per command.
+ * Extensions must use a new kind. Stateless and thread-safe.
  */
 public final class Commands {
-    /** What a command takes beside its payload, in bytes. */
+    /** The size of a command in bytes, excluding its payload. */
     public static final int OVERHEAD_BYTES = 29;
 
     private static final int KIND_AT = 4;
@@ -41,25 +39,19 @@ public final class Commands {
 
     private Commands() {}
 
-    /**
-     * Computes how much room a command takes.
-     *
-     * @param command the command
-     * @return its size in bytes
-     */
+    /** {@return the encoded size of a command in bytes} */
     public static int encodedBytes(Command command) {
         return Math.addExact(OVERHEAD_BYTES, command.payload().length());
     }
 
     /**
-     * Writes a command.
-     *
-     * @param command the command
-     * @param into where to; {@link #encodedBytes} are needed
+     * Encodes a command into an array.
+     * @param into the destination, with space for {@link #encodedBytes} bytes
      * @param offset the index of the first byte
-     * @return the index behind the last byte
-     * @throws IllegalArgumentException if the command breaks the rules of its kind: {@link #count} would refuse it
-     * @throws IndexOutOfBoundsException if there is not enough room
+     * @return the index after the last byte
+     * @throws IllegalArgumentException if the command violates the rules of its kind, so that {@link #count} would
+     *     reject it
+     * @throws IndexOutOfBoundsException if the array is too small
      */
     public static int write(Command command, byte[] into, int offset) {
         Bytes payload = command.payload();
@@ -99,11 +91,10 @@ public final class Commands {
     }
 
     /**
-     * Checks a batch and counts its commands: every length, every kind, and the rules of each kind. Allocates nothing.
-     *
-     * @param commands the batch; anything at all may be in it
-     * @return the number of commands
-     * @throws WireException if it is not valid; the message says which command is wrong and where
+     * Validates a batch and counts its commands. Checks every length, every kind and the rules of each kind, without
+     * allocating.
+     * @param commands the untrusted batch
+     * @throws WireException if the batch is invalid; the message identifies the command and its offset
      */
     public static int count(Bytes commands) throws WireException {
         byte[] array = commands.array();
@@ -136,11 +127,10 @@ public final class Commands {
     }
 
     /**
-     * Takes a batch apart. {@link CommandReader} does so without an object for each command.
-     *
-     * @param commands the batch; anything at all may be in it
-     * @param visitor gets the commands in their order; their payloads are parts of the batch, not copied
-     * @throws WireException if the batch is not valid; then nothing was visited
+     * Decodes the commands of a batch. {@link CommandReader} does the same without allocating an object per command.
+     * @param commands the untrusted batch
+     * @param visitor receives the commands in order; their payloads are slices of the batch
+     * @throws WireException if the batch is invalid, in which case no command is visited
      */
     public static void forEach(Bytes commands, Consumer<Command> visitor) throws WireException {
         CommandReader reader = new CommandReader(commands);
@@ -149,7 +139,7 @@ public final class Commands {
         }
     }
 
-    // The fields of the command at an index of a batch that was checked.
+    // Accessors for the command at an offset in a validated batch.
 
     static int payloadBytesAt(Bytes commands, int index) {
         return (int) INT.get(commands.array(), commands.offset() + index);
@@ -171,12 +161,12 @@ public final class Commands {
         return (long) LONG.get(commands.array(), commands.offset() + index + ACKNOWLEDGED_BELOW_AT);
     }
 
-    /** {@return whether the first command is of the kind {@link Kind#RAISE}; anything at all may be in the batch} */
+    /** {@return whether the first command of an unvalidated batch is of the kind {@link Kind#RAISE}} */
     static boolean mayRaise(Bytes commands) {
         return commands.length() >= OVERHEAD_BYTES && commands.get(KIND_AT) == RAISE;
     }
 
-    /** Says what is wrong with a command; null if nothing is. */
+    /** {@return the rule that a command violates; null if it is valid} */
     private static @Nullable String brokenRule(int kind, long sequence, long acknowledgedBelow, int payload) {
         if (kind < APPLY || kind > RAISE) {
             return "kind " + kind + " is unknown; the sender may be newer";

@@ -1,24 +1,25 @@
 package dev.multipaxos.wire;
 
 /**
- * Where a node can be reached, as far as anybody knows, and what it has said of itself. It decides nothing: who answers there proves itself.
- *
+ * The last known address of a node, and the attributes that it announced. The address is only a hint: the node that
+ * responds there must still identify itself.
  * @param node the node
  * @param address {@code host:port}
- * @param bootCount in which life of its storage it said so; 0: it is named there by the founding record, or by people
- * @param priority how much it wants to lead; whoever has more leads, if it can
- * @param kind what it has beside the log
- * @param zone in which zone it is; empty if it was told none
+ * @param bootCount the node's boot count when it announced the address; 0 if the address comes from the founding record
+ *     or an operator
+ * @param priority the leader priority; the eligible node with the highest priority leads
+ * @param kind whether the node has a state machine
+ * @param zone the node's zone; empty if none is configured
  */
 public record Contact(int node, String address, long bootCount, int priority, Kind kind, String zone) {
 
-    /** What a node has beside the log. */
+    /** Whether a node has a state machine in addition to the log. */
     public enum Kind {
-        /** It has not said so yet. */
+        /** The node has not announced its kind yet. */
         UNKNOWN(0),
-        /** A state machine. */
+        /** The node has a state machine. */
         STATE(1),
-        /** Nothing: it is a witness, and never leads. */
+        /** The node is a witness: it has no state machine and never leads. */
         WITNESS(2);
 
         private final int number; // on the wire
@@ -31,7 +32,7 @@ public record Contact(int node, String address, long bootCount, int priority, Ki
             return number;
         }
 
-        /** {@return the kind with a number; one that later versions know is unknown here} */
+        /** {@return the kind with this wire number; {@link #UNKNOWN} for kinds added by later versions} */
         static Kind of(int number) {
             return switch (number) {
                 case 1 -> STATE;
@@ -41,12 +42,12 @@ public record Contact(int node, String address, long bootCount, int priority, Ki
         }
     }
 
-    /** Of a node that has said nothing else. */
+    /** Creates a contact for a node of which only the address is known. */
     public Contact(int node, String address, long bootCount) {
         this(node, address, bootCount, 0, Kind.UNKNOWN, "");
     }
 
-    /** {@return whether this is later than what was known, or says more of the same life} */
+    /** {@return whether this contact is newer than the known one, or adds the kind for the same boot count} */
     public boolean isNewsAfter(Contact known) {
         return bootCount > known.bootCount
                 || (bootCount == known.bootCount

@@ -3,13 +3,12 @@ package dev.multipaxos.wire;
 import java.util.List;
 
 /**
- * A record of the runtime: whom this node asks, and where, if its snapshot is lost that says who the members are. Written once they are no
- * longer the founders.
- *
- * @param contacts the members and where they can be reached
+ * A runtime journal record of the members to contact if the snapshot that holds the membership is lost. It is written
+ * once the members differ from the initial members.
+ * @param contacts the members and their addresses
  */
 public record Contacts(List<Contact> contacts) implements RuntimeRecord {
-    /** Freezes the list. */
+    /** Copies the list. */
     public Contacts {
         contacts = List.copyOf(contacts);
     }

@@ -5,19 +5,18 @@ import java.nio.ByteBuffer;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 
-/** What a client says that it knows of an answer, so that it is not told the same again. */
+/** A hash of a result that a client already has. The client sends it so that the same result is not sent again. */
 public final class Digest {
 
-    /** Of no answer at all. */
+    /** The digest sent by a client that has no result yet. */
     public static final long NOTHING = 1;
 
     private Digest() {}
 
     /**
-     * Computes it.
-     *
-     * @param answer an encoded answer
-     * @return a number that another answer has in one of 2⁶² cases; never 0 nor {@link #NOTHING}
+     * Computes the digest of a result.
+     * @param answer the encoded result
+     * @return a hash with a collision probability of 1 in 2⁶²; never 0 or {@link #NOTHING}
      */
     public static long of(Bytes answer) {
         try {

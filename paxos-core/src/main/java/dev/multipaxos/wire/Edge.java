@@ -5,178 +5,144 @@ import java.util.List;
 import java.util.OptionalLong;
 
 /**
- * What members say to each other that the protocol never sees: about commands and reads, on behalf of their callers; about
- * snapshots, which go from disk to disk; and about storages.
+ * A message between members that bypasses the consensus protocol. These messages forward commands and reads on behalf
+ * of callers, transfer snapshots, and confirm storage identities.
  */
 public sealed interface Edge {
 
     /**
-     * Commands for the leader, which puts them into its log. Never forwarded again. Whoever sent it learns the outcome by
-     * executing the log itself.
-     *
-     * @param id the sender's name for it
-     * @param commands in the layout of {@link Commands}
+     * Commands for the leader to propose. They are never forwarded a second time. The sender learns the outcome by
+     * applying the log itself.
+     * @param id the request id, chosen by the sender
+     * @param commands the commands, in the layout of {@link Commands}
      */
     record Forward(long id, Bytes commands) implements Edge {}
 
     /**
-     * A {@link Forward} was refused before any of it entered a slot.
-     *
-     * @param id the forward
-     * @param overloaded true if the receiver leads but its queues are full; false if it does not lead
-     * @param leader the leader that the receiver knows of, or 0
+     * A {@link Forward} was rejected before any of its commands entered a slot.
+     * @param id the id of the forward
+     * @param overloaded true if the rejecting node leads but its queues are full; false if it does not lead
+     * @param leader the leader known to the rejecting node, or 0
      */
     record ForwardRefused(long id, boolean overloaded, int leader) implements Edge {}
 
     /**
-     * One command of a {@link Forward} can never enter the log there, now or later; it did not.
-     *
-     * @param forward the forward
-     * @param session as in the command
-     * @param sequence as in the command
-     * @param why the reason, for people
+     * One command of a {@link Forward} was permanently rejected and did not enter the log.
+     * @param forward the id of the forward
+     * @param session the command's session
+     * @param sequence the command's sequence number
+     * @param why a human-readable reason
      */
     record CommandRefused(long forward, long session, long sequence, String why) implements Edge {}
 
     /**
-     * After which slot may a linearizable read run?
-     *
-     * @param id the sender's name for the question
+     * Requests the slot after which a linearizable read may run.
+     * @param id the request id, chosen by the sender
      */
     record ReadIndex(long id) implements Edge {}
 
     /**
-     * The answer to {@link ReadIndex}.
-     *
-     * @param id the question
-     * @param ready true if {@code slot} is the answer; false if the receiver does not lead
+     * The response to {@link ReadIndex}.
+     * @param id the request id
+     * @param ready true if {@code slot} is valid; false if the responding node does not lead
      * @param slot the slot after which the read may run
-     * @param leader the leader that the receiver knows of, or 0
+     * @param leader the leader known to the responding node, or 0
      */
     record ReadIndexReply(long id, boolean ready, long slot, int leader) implements Edge {}
 
     /**
-     * Which snapshot of the group. Members may write one state differently: parts of a snapshot go together only if all of this is
-     * equal.
-     *
-     * @param slot the last slot whose effects are in it
-     * @param bytes how many bytes it has
-     * @param checksum CRC-32C of all of them
+     * Identifies a snapshot of the group. Members may serialize the same state differently, so chunks can be combined
+     * only if all fields are equal.
+     * @param slot the last slot whose effects the snapshot includes
+     * @param bytes the size in bytes
+     * @param checksum the CRC-32C of all bytes
      */
     record SnapshotId(long slot, long bytes, int checksum) {}
 
-    /**
-     * The log here does not reach back to what the receiver asked for; this snapshot stands for it.
-     *
-     * @param id the snapshot
-     */
+    /** Offers a snapshot because the sender's log no longer contains the requested slots. */
     record SnapshotOffer(SnapshotId id) implements Edge {}
 
     /**
-     * Send me a part of a snapshot. Answered by a {@link SnapshotChunk}, a {@link SnapshotGone}, or not at all.
-     *
+     * Requests a chunk of a snapshot. The response, if any, is a {@link SnapshotChunk} or a {@link SnapshotGone}.
      * @param id the snapshot
-     * @param offset the first byte wanted
-     * @param maxBytes at most so many; fewer may come. 0 wants nothing, and says that the sender still needs what comes behind the
-     *     snapshot
+     * @param offset the first byte requested
+     * @param maxBytes the maximum chunk size; 0 requests no data and signals that the sender still needs the log after
+     *     the snapshot
      */
     record SnapshotRequest(SnapshotId id, long offset, int maxBytes) implements Edge {}
 
-    /**
-     * A part of a snapshot.
-     *
-     * @param id the snapshot
-     * @param offset where it belongs
-     * @param bytes the part
-     */
+    /** A chunk of a snapshot, starting at byte {@code offset}. */
     record SnapshotChunk(SnapshotId id, long offset, Bytes bytes) implements Edge {}
 
-    /**
-     * A snapshot that was asked for cannot be had here any more.
-     *
-     * @param id the snapshot
-     */
+    /** The sender no longer has the requested snapshot. */
     record SnapshotGone(SnapshotId id) implements Edge {}
 
     /**
-     * A witness would let go of its log, and needs something that stands for it. Answered by a {@link SnapshotOffer}, or not at all.
-     *
-     * @param fromSlot the snapshot must reach this slot, at least
+     * A witness requests a snapshot so that it can truncate its log. The response, if any, is a {@link SnapshotOffer}.
+     * @param fromSlot the slot that the snapshot must at least cover
      */
     record SnapshotWanted(long fromSlot) implements Edge {}
 
     /**
-     * The receiver leads, and shall have another member lead. Whoever sent it hears of the new leader as all do.
-     *
-     * @param to who shall lead; 0: whoever is furthest
+     * Asks the leader to transfer leadership. The sender learns of the new leader in the same way as all other members.
+     * @param to the new leader; 0 for the most up-to-date member
      */
     record HandOver(int to) implements Edge {}
 
     /**
-     * The answer to {@link HandOver}, if the sender goes on to lead.
-     *
-     * @param to as in the question
-     * @param why the reason, for people
+     * The response to {@link HandOver} if the sender remains the leader.
+     * @param to the target of the request
+     * @param why a human-readable reason
      */
     record HandOverRefused(int to, String why) implements Edge {}
 
     /**
-     * The sender's disk takes no values for now, or takes them again. Said when that changes, and again and again while
-     * it is full.
-     *
-     * @param why what is wrong, for people; empty: nothing any more
+     * Reports whether the sender's disk is too full to accept values. Sent on each change, and periodically while the
+     * disk is full.
+     * @param why a human-readable description; empty if the disk is no longer full
      */
     record DiskFull(String why) implements Edge {}
 
     /**
-     * What the sender's state machine came to in an interval of the log, to be compared.
-     *
+     * A digest of the sender's state machine results over an interval of the log, used to detect divergence.
      * @param upTo the last slot of the interval
-     * @param program another number for another program: what two of these say is not compared
-     * @param commands whose answers are summed up; 0: nothing is said of answers
-     * @param answers the sum over these answers
-     * @param marks the last 2 bytes of the sum behind every so-manieth answer, at most {@link #MARKS_MAX} times
-     * @param state the digest of the state behind the interval, if the application has one
+     * @param program a fingerprint of the build; digests with different fingerprints are not compared
+     * @param commands the number of commands whose results are hashed; 0 if results are not covered
+     * @param answers the checksum of these results
+     * @param marks the last 2 bytes of the running checksum, sampled at regular intervals at most {@link #MARKS_MAX}
+     *     times
+     * @param state the digest of the state after the interval, if the application provides one
      */
     record CopyDigest(long upTo, long program, long commands, long answers, Bytes marks, OptionalLong state)
             implements Edge {
-        /** So a frame of the smallest size that a cluster may have holds them. */
+        /** The maximum number of marks, chosen so that they fit in the smallest permitted frame. */
         public static final int MARKS_MAX = 1_024;
     }
 
-    /** Is the storage that this frame comes from on your disk as that of its sender? Asked by a founder until enough say so. */
+    /**
+     * Asks whether the receiver has durably recorded the sender's storage id. An initial member repeats the request
+     * until enough peers confirm.
+     */
     record PinRequest() implements Edge {}
 
     /**
-     * The answer to {@link PinRequest}, given when it is so. It is binding: what it says is on the sender's disk.
-     *
+     * The positive response to {@link PinRequest}. It is sent only after the storage id is durable on the sender's
+     * disk.
      * @param storageId the receiver's storage
      */
     record PinReply(long storageId) implements Edge {}
 
-    /**
-     * Where nodes can be reached, as far as the sender knows. Said on each new connection, to whoever understands it.
-     *
-     * @param contacts the nodes
-     */
+    /** The node addresses known to the sender. Sent on each new connection to a peer that supports this message. */
     record Addresses(List<Contact> contacts) implements Edge {
-        /** Freezes the list. */
+        /** Copies the list. */
         public Addresses {
             contacts = List.copyOf(contacts);
         }
     }
 
-    /**
-     * Somebody wants the members changed: for the leader. Said again and again until it is done, or not wanted any more.
-     *
-     * @param wish what is wanted
-     */
+    /** Asks the leader for a membership change. Repeated until the change is complete or cancelled. */
     record ChangeMembers(Wish wish) implements Edge {}
 
-    /**
-     * The leader's answer to {@link ChangeMembers}.
-     *
-     * @param progress how far it is
-     */
+    /** The leader's response to {@link ChangeMembers}, with the progress of the change. */
     record ChangeProgress(WishProgress progress) implements Edge {}
 }

@@ -4,18 +4,18 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a cluster is founded with, and what never changes afterwards or changes only through the log. Nodes with
- * different founding records never talk: with different quorums or windows they would choose two values.
- *
+ * The bootstrap configuration of a cluster. Its settings are either immutable or change only through the log. Nodes
+ * with different founding records never communicate, because different quorums or windows could let them choose two
+ * values for one slot.
  * @param group the group
- * @param alpha the window, in slots
+ * @param alpha the pipeline window, in slots
  * @param valueBytesMax the largest value, in bytes
  * @param frameBytesMax the largest frame, in bytes
- * @param quorumSystem its name, {@code majority}, {@code flexible} or {@link #ZONES}
- * @param phase1 how many of the founders elect, or of their zones
- * @param phase2 how many of the founders choose, or of their zones
- * @param members the founders, ascending by id
- * @param origin the past that the cluster goes on with; null if it began with nothing
+ * @param quorumSystem {@code majority}, {@code flexible} or {@link #ZONES}
+ * @param phase1 the phase-1 (election) quorum, in members or zones
+ * @param phase2 the phase-2 (replication) quorum, in members or zones
+ * @param members the initial members, ascending by id
+ * @param origin the history that the cluster was restored from; null if it started empty
  */
 public record FoundingRecord(
         int group,
@@ -31,15 +31,15 @@ public record FoundingRecord(
     /** The quorum system that counts zones. */
     public static final String ZONES = "zones";
 
-    /** The group of a catalog of hosts, the letters {@code Host}. The groups that it knows have lower numbers. */
+    /** The group id of the host catalog: {@code Host} in ASCII. The groups in the catalog have lower ids. */
     public static final int CATALOG = 0x486f7374;
 
-    /** Freezes the list. */
+    /** Copies the list. */
     public FoundingRecord {
         members = List.copyOf(members);
     }
 
-    /** Founds a cluster that begins with nothing. */
+    /** Creates the record of a cluster that starts empty. */
     public FoundingRecord(
             int group,
             int alpha,
@@ -53,19 +53,19 @@ public record FoundingRecord(
     }
 
     /**
-     * The past of another cluster, with which a new one begins. All its founders have the same, so that none of them
-     * takes for chosen what the others would choose anew.
-     *
-     * @param founding drawn for each founding: of two clusters with the same past no storage gets into the other
-     * @param cluster whose past it is
-     * @param slot the last slot of it
-     * @param node the member whose copy it is
-     * @param rescued whether a majority of that cluster was lost, so that the last votes of this member count as
-     *     choices
+     * The history of another cluster from which a new cluster starts. All initial members must have the same origin, so
+     * that none treats a slot as chosen while the others choose it again.
+     * @param founding a random id per bootstrap, which keeps apart the storages of two clusters restored from the same
+     *     history
+     * @param cluster the source cluster
+     * @param slot the last slot of the history
+     * @param node the member whose replica was used
+     * @param rescued whether the source cluster lost its majority, so that this member's last votes are treated as
+     *     chosen
      */
     public record Origin(long founding, long cluster, long slot, int node, boolean rescued) {
 
-        /** {@return what it is, for people} */
+        /** {@return a human-readable description} */
         public String text() {
             return (rescued ? "rescued" : "restored") + " from cluster " + Long.toHexString(cluster) + " up to slot "
                     + slot + ", as node " + node + " had it, in founding " + Long.toHexString(founding);
@@ -73,39 +73,38 @@ public record FoundingRecord(
     }
 
     /**
-     * A founding member.
-     *
+     * An initial member.
      * @param node its id
      * @param address {@code host:port}
-     * @param zone what it fails together with; empty if members are counted one by one
+     * @param zone its failure domain; empty if quorums count individual members
      */
     public record Founder(int node, String address, String zone) {
 
-        /** Names a founder that is in no zone. */
+        /** Creates an initial member without a zone. */
         public Founder(int node, String address) {
             this(node, address, "");
         }
     }
 
-    /** {@return how many voters the quorums are of: zones, or else members} */
+    /** {@return the number of voters that quorums are drawn from: zones if there are any, otherwise members} */
     public int voters() {
         return quorumSystem.equals(ZONES)
                 ? (int) members.stream().map(Founder::zone).distinct().count()
                 : members.size();
     }
 
-    /** {@return the same, with other limits of sizes} */
+    /** {@return a copy with different size limits} */
     public FoundingRecord withLimits(int valueBytes, int frameBytes) {
         return new FoundingRecord(group, alpha, valueBytes, frameBytes, quorumSystem, phase1, phase2, members, origin);
     }
 
-    /** {@return the same, with other founders} */
+    /** {@return a copy with different initial members} */
     public FoundingRecord withMembers(List<Founder> founders) {
         return new FoundingRecord(
                 group, alpha, valueBytesMax, frameBytesMax, quorumSystem, phase1, phase2, founders, origin);
     }
 
-    /** {@return the same, with another past} */
+    /** {@return a copy with a different origin} */
     public FoundingRecord withOrigin(@Nullable Origin past) {
         return new FoundingRecord(
                 group, alpha, valueBytesMax, frameBytesMax, quorumSystem, phase1, phase2, members, past);

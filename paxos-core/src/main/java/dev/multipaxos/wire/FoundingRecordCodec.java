@@ -17,10 +17,10 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The founding record. Members compare its encoding byte by byte and derive the cluster's id from it, so equal records
- * have equal encodings, in this and in every later version. So it is written field by field, in ascending order: in
- * which order the generated classes write is not promised by the version of Protocol Buffers that the application
- * brings. Stateless; any thread.
+ * Encodes and decodes the founding record. Members compare the encoding byte by byte and derive the cluster id from it,
+ * so equal records must have equal encodings in this and every later version. The fields are therefore written
+ * explicitly in ascending order: the application's version of Protocol Buffers does not guarantee the order in which
+ * generated classes write them. Stateless and thread-safe.
  */
 public final class FoundingRecordCodec {
     private static final int VARINT = WireFormat.WIRETYPE_VARINT;
@@ -31,10 +31,8 @@ public final class FoundingRecordCodec {
 
     /**
      * Encodes a founding record.
-     *
-     * @param record the record
-     * @return its only encoding
-     * @throws IllegalArgumentException if it is one that {@link #decode} would refuse; the message says why
+     * @return the canonical encoding
+     * @throws IllegalArgumentException if {@link #decode} would reject the record
      */
     public static Bytes encode(FoundingRecord record) {
         try {
@@ -90,11 +88,8 @@ public final class FoundingRecordCodec {
     }
 
     /**
-     * Decodes a founding record.
-     *
-     * @param bytes the encoding; anything at all may be in it
-     * @return the record
-     * @throws WireException if it is not valid
+     * Decodes a founding record from untrusted bytes.
+     * @throws WireException if the record is invalid
      */
     public static FoundingRecord decode(Bytes bytes) throws WireException {
         try {

@@ -6,15 +6,14 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the catalog says of a group.
- *
- * @param id its id, which never returns
- * @param type the name of its type
- * @param name its name
- * @param founders the hosts on which it was created, ascending
- * @param placements where it runs, the eldest first
- * @param preferred the host that shall lead; 0 if any may
- * @param ending whether it is being removed; then the placements are those that may still run
+ * The catalog's entry for a group.
+ * @param id the group id, which is never reused
+ * @param type the name of the group's type
+ * @param name the group's name
+ * @param founders the hosts on which the group was created, ascending
+ * @param placements the group's replicas, oldest first
+ * @param preferred the preferred leader's host; 0 if there is no preference
+ * @param ending whether the group is being removed, in which case the placements are those that may still be running
  */
 public record GroupEntry(
         int id,
@@ -26,18 +25,17 @@ public record GroupEntry(
         boolean ending) {
 
     /**
-     * One stay of a group on a host.
-     *
-     * @param member its id in the group: that of the host, plus 10,000 for each move of the group up to the one that
-     *     made it. So a group can come back to a host, though the id of a member never returns
-     * @param number under which the storage of that host keeps it; no other stay there has the same
-     * @param leaving whether another one is to take its place
+     * One assignment of a group's replica to a host.
+     * @param member the member id: the host id plus 10,000 for each move of the group, including the move that created
+     *     this placement. This lets a group return to a host although member ids are never reused
+     * @param number the key of the placement in the host's storage, unique on that host
+     * @param leaving whether another placement is replacing this one
      */
     public record Placement(int member, int number, boolean leaving) {
 
         private static final int IDS = HostEntry.ID_MAX + 1;
 
-        /** A group can be moved so often. */
+        /** The maximum number of times that a group can be moved. */
         public static final int MOVES_MAX = Integer.MAX_VALUE / IDS - 1;
 
         /** {@return the host of a member} */
@@ -49,7 +47,7 @@ public record GroupEntry(
             return hostOf(member);
         }
 
-        /** {@return how often the group had been moved when this was made} */
+        /** {@return how many times the group had been moved when this placement was created} */
         public int moves() {
             return member / IDS;
         }
@@ -60,7 +58,7 @@ public record GroupEntry(
         placements = List.copyOf(placements);
     }
 
-    /** {@return what a host runs of it; null if nothing} */
+    /** {@return the newest placement on a host; null if there is none} */
     public @Nullable Placement on(int host) {
         for (int i = placements.size() - 1; i >= 0; i--) {
             if (placements.get(i).host() == host) {
@@ -84,7 +82,7 @@ public record GroupEntry(
         return placements.stream().filter(placement -> !placement.leaving()).toList();
     }
 
-    /** {@return the hosts of those, ascending} */
+    /** {@return the hosts of the placements that are to stay, ascending} */
     public List<Integer> hosts() {
         if (!ending && newest().moves() == 0) {
             return founders;
@@ -92,7 +90,7 @@ public record GroupEntry(
         return staying().stream().map(Placement::host).sorted().toList();
     }
 
-    /** {@return how many members decide} */
+    /** {@return the group's quorum sizes} */
     public Quorums quorums() {
         return Quorums.majority(founders.size());
     }
@@ -101,7 +99,9 @@ public record GroupEntry(
         return new GroupEntry(id, type, name, founders, others, preferred, ending);
     }
 
-    /** {@return the same, on its way from one host to another, where it has a new number} */
+    /**
+     * {@return a copy in which the group is moving from one host to another, where its placement has the given number}
+     */
     public GroupEntry moved(int from, int to, int number) {
         List<Placement> all = new ArrayList<>(placements);
         all.replaceAll(one -> one.host() == from ? new Placement(one.member(), one.number(), true) : one);
