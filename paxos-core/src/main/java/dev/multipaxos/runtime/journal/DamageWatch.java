@@ -5,10 +5,10 @@ import dev.multipaxos.runtime.loop.Mailbox;
 import dev.multipaxos.spi.DurableStorage;
 import dev.multipaxos.spi.SnapshotStore;
 
-/** Tells the loop what the storage has found damaged. Any thread. */
+/** Reports corruption found by the storage to the event loop. Thread-safe. */
 public final class DamageWatch implements DurableStorage.DamageListener {
 
-    /** Something of the journal is lost, below this position of it. */
+    /** The journal is corrupt below position {@code upTo}. */
     record JournalDamaged(long upTo) implements Mail<JournalEvents> {
         @Override
         public void deliverTo(JournalEvents loop) {
@@ -16,7 +16,7 @@ public final class DamageWatch implements DurableStorage.DamageListener {
         }
     }
 
-    /** A snapshot of this slot is lost. */
+    /** The snapshot at this slot is corrupt. */
     record SnapshotDamaged(long slot) implements Mail<JournalEvents> {
         @Override
         public void deliverTo(JournalEvents loop) {

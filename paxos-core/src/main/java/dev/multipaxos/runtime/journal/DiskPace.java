@@ -3,41 +3,42 @@ package dev.multipaxos.runtime.journal;
 import dev.multipaxos.runtime.loop.TimeSource;
 import java.util.concurrent.TimeUnit;
 
-/** How quick the disk has been. Not thread-safe: whoever writes the journal owns it meanwhile. */
+/**
+ * Tracks the disk's recent fsync latency. Not thread-safe: it is owned by the thread that is currently writing the
+ * journal.
+ */
 public final class DiskPace {
 
-    /** Beside a force that takes longer on average, a hand-over between threads does not matter. */
+    /** Above this average fsync latency, the cost of a hand-off between threads is negligible. */
     private static final long QUICK_NANOS = 1_000_000;
 
-    /** A force that takes longer counts as this: a few slow ones among many do not make a disk slow. */
+    /** Samples are capped at this latency, so that a few slow fsyncs do not make the disk count as slow. */
     private static final long SLOW_NANOS = 2 * QUICK_NANOS;
 
-    /** The average follows the last forces, about so many. */
+    /** The approximate number of fsyncs in the moving average. */
     private static final int FORCES = 16;
 
-    /** A disk that has hung may hang again: for so long it does not count as quick. */
+    /** How long a disk counts as slow after it has hung, because it may hang again. */
     private static final long CAUTION_NANOS = TimeUnit.MINUTES.toNanos(10);
 
-    /** While more is written in a second, a disk may stall at any time, however quick it was. */
+    /** Above this many bytes per second, even a fast disk may stall at any time. */
     private static final long BYTES_MAX = 4 << 20;
 
     private static final long SECOND_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private final TimeSource time;
     private final long hangNanos;
-    private long averageNanos = SLOW_NANOS; // until it has shown otherwise
+    private long averageNanos = SLOW_NANOS; // assume slow until measured
     private long begunNanos;
     private boolean hasHung;
     private long hungNanos;
-    private long secondNanos; // when the present one began
-    private long bytes; // in the present second
-    private long bytesBefore; // in the one before
+    private long secondNanos; // start of the current second
+    private long bytes; // written in the current second
+    private long bytesBefore; // written in the previous second
 
     /**
-     * Begins with a disk that is slow until it has shown otherwise.
-     *
-     * @param time the clock
-     * @param hangNanos a force that takes so long counts as a hang
+     * Creates a tracker that assumes a slow disk until measurements show otherwise.
+     * @param hangNanos the fsync latency that counts as a hang
      */
     public DiskPace(TimeSource time, long hangNanos) {
         this.time = time;
@@ -50,18 +51,18 @@ public final class DiskPace {
         return time.nanoTime();
     }
 
-    /** So much is written. */
+    /** Records a write of {@code more} bytes. */
     void write(int more) {
         beginSecond(time.nanoTime());
         bytes += more;
     }
 
-    /** A force begins. */
+    /** Records the start of an fsync. */
     void begin() {
         begunNanos = time.nanoTime();
     }
 
-    /** The force is over. */
+    /** Records the end of an fsync. */
     void end() {
         long now = time.nanoTime();
         long took = now - begunNanos;
@@ -72,7 +73,7 @@ public final class DiskPace {
         }
     }
 
-    /** {@return whether whoever waits for a force is hardly held up} */
+    /** {@return whether an fsync is expected to block its caller only briefly} */
     boolean isQuick() {
         long now = time.nanoTime();
         beginSecond(now);
@@ -80,7 +81,7 @@ public final class DiskPace {
         return !hasHung && averageNanos < QUICK_NANOS && Math.max(bytes, bytesBefore) < BYTES_MAX;
     }
 
-    /** Begins the next second, if the present one is over. */
+    /** Starts a new one-second window if the current one has ended. */
     private void beginSecond(long now) {
         if (now - secondNanos >= SECOND_NANOS) {
             bytesBefore = now - secondNanos < 2 * SECOND_NANOS ? bytes : 0;

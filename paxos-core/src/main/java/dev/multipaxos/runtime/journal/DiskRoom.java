@@ -6,7 +6,7 @@ import dev.multipaxos.spi.DiskSpace;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 
-/** The room on the node's disk, as the event loop, its owner, has last taken note of it. */
+/** The free space on the node's disk, as last polled. Owned by the event loop. */
 public final class DiskRoom {
     private static final Logger LOG = NodeLog.of(DiskRoom.class);
 
@@ -19,7 +19,10 @@ public final class DiskRoom {
         this.disk = disk;
     }
 
-    /** Looks again. {@return whether it means another thing for the node now} Then it has been logged, once. */
+    /**
+     * Polls the free space, and logs once when its level changes.
+     * @return whether the level changed
+     */
     public boolean hasChanged() {
         DiskSpace found = disk.get();
         boolean another = found.level() != space.level();
@@ -53,24 +56,24 @@ public final class DiskRoom {
         return space.reason().isEmpty() ? "" : " (" + space.reason() + ")";
     }
 
-    /** {@return what was found last} */
+    /** {@return the result of the last poll} */
     public DiskSpace space() {
         return space;
     }
 
-    /** {@return whether values must not be taken} */
+    /** {@return whether the node must reject new values} */
     public boolean isShort() {
         return space.isFull();
     }
 
-    /** {@return what is wrong, for people; empty if values can be taken} */
+    /** {@return a human-readable description of the shortage; empty if values can be accepted} */
     public String trouble() {
         return isShort()
                 ? "the disk of node " + node + " is nearly full, " + space.usableBytes() + " bytes are left" + reason()
                 : "";
     }
 
-    /** {@return what a command is told that cannot be taken} */
+    /** {@return the exception for a command that is rejected because the disk is full} */
     public PaxosException refusal() {
         return new PaxosException.DiskFull(
                 trouble() + ". The command was not taken: propose at another member, or free space here");

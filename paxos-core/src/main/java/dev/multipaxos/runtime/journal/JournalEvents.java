@@ -4,21 +4,21 @@ import dev.multipaxos.PaxosException.StorageRefused;
 import dev.multipaxos.core.Input;
 import dev.multipaxos.wire.RuntimeRecord;
 
-/** What the event loop hears of the journal. Its thread. */
+/** Journal events, handled on the event loop's thread. */
 public interface JournalEvents {
 
-    /** A record of the runtime is on the disk for good. */
+    /** A runtime record has become durable. */
     void onNoted(RuntimeRecord record);
 
-    /** The storage keeps for good that it is refused. */
+    /** The storage has durably recorded that it was refused. */
     void onRefusalKept(StorageRefused refused);
 
-    /** Values were read for a member that lags. */
+    /** Values were read for a lagging member. */
     void onLogRead(Input.LogRead found);
 
-    /** Something of the journal is lost, below this position of it. */
+    /** The journal is corrupt below position {@code upTo}. */
     void onJournalDamaged(long upTo);
 
-    /** A snapshot of this slot is lost. */
+    /** The snapshot at this slot is corrupt. */
     void onSnapshotDamaged(long slot);
 }

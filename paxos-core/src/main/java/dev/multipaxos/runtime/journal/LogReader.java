@@ -21,22 +21,22 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads chosen values that are no longer in memory from the journal, for members that lag; what the journal does not
- * reach back to is left to {@link Transfers}, and so is what it has lost: of that this node says nothing. Its queue is
- * short, and what finds it full is dropped: the member asks again.
+ * Serves lagging members by reading chosen values that are no longer in memory from the journal. Slots that were
+ * truncated or lost to corruption are never served from the journal and are left to {@link Transfers}. The queue is
+ * short. Requests are dropped when it is full, and the member retries.
  */
 public final class LogReader implements Job {
 
-    /** Sends snapshots to members whom the journal cannot help. Each returns at once. */
+    /** Sends snapshots to members that cannot catch up from the journal. The methods do not block. */
     public interface Transfers {
-        /** The journal knows nothing of the slot that a member wants. */
+        /** The journal does not contain the slot that a member requested. */
         void onMissing(int to, long fromSlot);
 
-        /** A member was read the journal from this slot on. */
+        /** A member was served from the journal, starting at this slot. */
         void onServed(int to, long fromSlot);
     }
 
-    /** What a peer wants, or an operator: then {@code copy} takes it. */
+    /** A request from a peer, or from an operator if {@code copy} is set to receive the result. */
     private record Wanted(
             int to,
             long fromSlot,
@@ -44,7 +44,7 @@ public final class LogReader implements Job {
             int maxBytes,
             @Nullable Consumer<List<Value>> copy) {}
 
-    /** What was found. */
+    /** The result of a read. */
     private record Found(Input.LogRead input) implements Mail<JournalEvents> {
         @Override
         public void deliverTo(JournalEvents loop) {
@@ -52,11 +52,13 @@ public final class LogReader implements Job {
         }
     }
 
-    /** What the journal says of chosen slots: the last record of each holds what is chosen there, if none is lost. */
+    /**
+     * Collects the last record of each chosen slot, which holds the chosen value unless a record of that slot was lost.
+     */
     private static final class Latest implements DurableStorage.RecordVisitor {
         private final Map<Long, Value> values = new TreeMap<>();
         private SlotRanges lost;
-        private long lostUpTo = -1; // the last slot of which records are lost, as far as was read
+        private long lostUpTo = -1; // the highest slot with lost records found so far
 
         Latest(SlotRanges lost) {
             this.lost = lost;
@@ -75,7 +77,7 @@ public final class LogReader implements Job {
         @Override
         public void damaged(int group, long slotFrom, long slotTo, long promisedRound, int promisedNode) {
             if (slotTo != 0) {
-                boolean known = lost.containsAll(Math.max(1, slotFrom), slotTo); // since the start, which sees to it
+                boolean known = lost.containsAll(Math.max(1, slotFrom), slotTo); // already found and handled at startup
                 lostUpTo = known ? lostUpTo : Math.max(lostUpTo, slotTo);
                 lost = lost.with(Math.max(1, slotFrom), slotTo);
             }
@@ -94,16 +96,15 @@ public final class LogReader implements Job {
     private final SlotRanges lost;
     private final Mailbox<? extends JournalEvents> mailbox;
     private final Transfers transfers;
-    private long lostUpTo; // the last slot of which it is known that records are lost; this thread's
+    private long lostUpTo; // the highest slot known to have lost records; owned by this job's thread
     private final ArrayDeque<Wanted> queue = new ArrayDeque<>(); // guarded by itself
     private boolean finished; // guarded by queue
     private volatile long silentUpTo;
 
     /**
-     * Begins.
-     *
-     * @param lost slots of which the journal has lost records: what it still says there may have been overruled
-     * @param silentUpTo as {@link #installed}
+     * Creates a reader.
+     * @param lost the slots with lost records; the surviving records of these slots may have been superseded
+     * @param silentUpTo see {@link #installed}
      */
     public LogReader(
             DurableStorage storage,
@@ -120,17 +121,16 @@ public final class LogReader implements Job {
         this.transfers = transfers;
     }
 
-    /** Asks for values, or drops the question. Any thread. */
+    /** Queues a read for a peer, or drops the request if the queue is full. Any thread. */
     public void read(int to, long fromSlot, long toSlot, int maxBytes) {
         add(new Wanted(to, fromSlot, toSlot, maxBytes, null));
     }
 
     /**
-     * Copies what is chosen for somebody who is no member, or drops the question. Any thread.
-     *
-     * @param copy is told what the journal says, beginning with the first slot; nothing if it does not reach back to
-     *     that. On this job's thread
-     * @return false if the question was dropped
+     * Queues a read of chosen values for a non-member, or drops the request. Any thread.
+     * @param copy receives the values from {@code fromSlot} on, or an empty list if the journal does not reach back
+     *     that far; called on this job's thread
+     * @return false if the request was dropped
      */
     public boolean copy(long fromSlot, long toSlot, int maxBytes, Consumer<List<Value>> copy) {
         return add(new Wanted(0, fromSlot, toSlot, maxBytes, copy));
@@ -148,14 +148,14 @@ public final class LogReader implements Job {
     }
 
     /**
-     * A snapshot stands for the slots up to this one, which hides whether what the journal says of them is what was
-     * chosen: it may hold votes that came to nothing. Before any of these slots is asked for here. Any thread.
+     * Stops serving the slots covered by an installed snapshot, because the journal may hold votes for them that were
+     * never chosen. Must be called before any of these slots is requested. Any thread.
      */
     public void installed(long slot) {
         silentUpTo = Math.max(silentUpTo, slot);
     }
 
-    /** Ends the thread after what it is reading. Any thread. */
+    /** Stops the thread after the current read. Any thread. */
     public void finish() {
         synchronized (queue) {
             finished = true;
@@ -174,14 +174,14 @@ public final class LogReader implements Job {
         return serveNext();
     }
 
-    /** {@return whether a question waits} */
+    /** {@return whether a request is queued} */
     public boolean hasWork() {
         synchronized (queue) {
             return !queue.isEmpty();
         }
     }
 
-    /** Answers the oldest question; false if there is none. */
+    /** Serves the oldest request. Returns false if there is none. */
     public boolean serveNext() throws StorageException {
         Wanted wanted;
         synchronized (queue) {
@@ -198,7 +198,7 @@ public final class LogReader implements Job {
         long readTo = wanted.fromSlot() <= silentUpTo
                 ? 0
                 : storage.read(group, wanted.fromSlot(), wanted.toSlot(), wanted.maxBytes(), latest);
-        if (latest.lostUpTo > lostUpTo) { // once, whoever asks how often
+        if (latest.lostUpTo > lostUpTo) { // report once, not for every request
             lostUpTo = latest.lostUpTo;
             mailbox.add(new DamageWatch.JournalDamaged(storage.durablePosition()));
         }
@@ -220,7 +220,7 @@ public final class LogReader implements Job {
         } else {
             transfers.onServed(wanted.to(), wanted.fromSlot());
             Found found = new Found(new Input.LogRead(wanted.to(), wanted.fromSlot(), values));
-            if (mailbox.add(Mailbox.Part.LOG, found, (int) payload)) { // else the member asks again
+            if (mailbox.add(Mailbox.Part.LOG, found, (int) payload)) { // if dropped, the member retries
                 mailbox.wake();
             }
         }

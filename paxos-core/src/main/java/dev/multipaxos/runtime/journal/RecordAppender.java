@@ -9,20 +9,15 @@ import dev.multipaxos.wire.RecordCodec;
 import dev.multipaxos.wire.RuntimeRecord;
 
 /**
- * Turns the records of a group into what the storage keeps: all that a node writes into its journal comes through here. Nothing of
- * it is durable before the next sync of the storage. Called as {@link DurableStorage#append} is.
- *
- * @param storage where to
- * @param group whose records
+ * Encodes a group's records and appends them to the storage. All of a node's journal writes pass through this class.
+ * Records are not durable until the next sync. The threading rules of {@link DurableStorage#append} apply.
  */
 public record RecordAppender(DurableStorage storage, int group) {
 
     /**
-     * Adds a record of the protocol.
-     *
-     * @param record the record
-     * @param promised the ballot that is promised, this record included
-     * @throws StorageException if it could not be written
+     * Appends a protocol record.
+     * @param promised the highest promised ballot, including this record
+     * @throws StorageException if the write failed
      */
     public void append(Record record, Ballot promised) throws StorageException {
         append(
@@ -35,11 +30,9 @@ public record RecordAppender(DurableStorage storage, int group) {
     }
 
     /**
-     * Adds a record of the runtime, which touches no slot.
-     *
-     * @param record the record
-     * @param promised the ballot that is promised
-     * @throws StorageException if it could not be written
+     * Appends a runtime record, which belongs to no slot.
+     * @param promised the highest promised ballot
+     * @throws StorageException if the write failed
      */
     public void append(RuntimeRecord record, Ballot promised) throws StorageException {
         append(RecordCodec.kind(record), 0, 0, promised, RecordCodec.encode(record), Bytes.EMPTY);

@@ -16,22 +16,26 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the journal says that touches no slot, and so must be said again before the part of the journal that says it may go: the
- * promise, the mark of the chosen prefix as it was recorded, the last snapshot that was installed, who is
- * pinned, whether this storage is confirmed, and how long the leases may have been that it granted. Owned by whoever reads or
- * writes the journal.
+ * Journal state that belongs to no slot, and must therefore be appended again before the segments that contain it are
+ * deleted. It consists of the promise, the recorded end of the chosen prefix, the last installed snapshot, the pinned
+ * peer storages, whether this storage is confirmed, and the maximum duration of granted leases. Owned by the thread
+ * that reads or writes the journal.
  */
 public final class Standing {
 
     private Ballot promised = Ballot.ZERO;
     private long chosenUpTo;
     private long installed;
-    private final Map<Peer, Pinned> pinned = new TreeMap<>(); // of every cluster that this storage was ever founded as
+    // for every cluster that this storage was bootstrapped into
+    private final Map<Peer, Pinned> pinned = new TreeMap<>();
     private @Nullable Confirmed confirmed;
     private long leaseNanosMax;
     private @Nullable Contacts contacts;
 
-    /** A member of a cluster; before a storage was founded anew its cluster had no name in it, and is 0. */
+    /**
+     * A member of a cluster. The cluster is 0 in records that do not name it, written before the storage was
+     * bootstrapped again.
+     */
     private record Peer(long cluster, int node) implements Comparable<Peer> {
         @Override
         public int compareTo(Peer other) {
@@ -39,12 +43,12 @@ public final class Standing {
         }
     }
 
-    /** A record of the protocol is in the journal. */
+    /** Updates the state from a protocol record in the journal. */
     public void note(Record record) {
         if (record instanceof Record.Promised promise) {
             promised = promised.max(promise.ballot());
         } else if (record instanceof Record.Accepted vote) {
-            promised = promised.max(vote.ballot()); // which is a promise too, and may go with its slot
+            promised = promised.max(vote.ballot()); // a vote implies a promise, and may be truncated with its slot
         } else if (record instanceof Record.ChosenUpTo prefix) {
             chosenUpTo = Math.max(chosenUpTo, prefix.slot());
         } else if (record instanceof Record.Installed snapshot) {
@@ -52,14 +56,14 @@ public final class Standing {
         }
     }
 
-    /** A record of the runtime is in the journal. */
+    /** Updates the state from a runtime record in the journal. */
     public void note(RuntimeRecord record) {
         if (record instanceof Pinned peer) {
             Pinned unnamed = pinned.get(new Peer(0, peer.node()));
             Pinned latest =
                     peer.carrying(null).atLeast(unnamed).atLeast(pinned.get(new Peer(peer.cluster(), peer.node())));
             if (unnamed != null && unnamed.storageId() == peer.storageId()) {
-                pinned.remove(new Peer(0, peer.node())); // it is said again, with its cluster
+                pinned.remove(new Peer(0, peer.node())); // superseded by the record that names the cluster
             }
             pinned.put(new Peer(peer.cluster(), peer.node()), latest);
         } else if (record instanceof Confirmed confirmation) {
@@ -76,52 +80,57 @@ public final class Standing {
         return promised;
     }
 
-    /** {@return the promise, to be said again; null if there is none} */
+    /** {@return the promise record to append again; null if there is none} */
     Record.@Nullable Promised promise() {
         return promised.equals(Ballot.ZERO) ? null : new Record.Promised(promised);
     }
 
-    /** {@return the mark, to be said again; null if there is none} */
+    /** {@return the chosen-prefix mark to append again; null if there is none} */
     Record.@Nullable ChosenUpTo mark() {
         return chosenUpTo == 0 ? null : new Record.ChosenUpTo(chosenUpTo);
     }
 
-    /** {@return the last snapshot that came from a member, to be said again before the mark; null if there is none} */
+    /**
+     * {@return the record of the last snapshot received from a member, to append again before the mark; null if there
+     * is none}
+     */
     Record.@Nullable Installed snapshot() {
         return installed == 0 ? null : new Record.Installed(installed);
     }
 
-    /** {@return the end of the last snapshot that the journal says stands for the log; 0 if it says of none} */
+    /** {@return the slot of the last installed snapshot recorded in the journal; 0 if there is none} */
     public long installed() {
         return installed;
     }
 
-    /** {@return whether the journal says that all slots up to this one are chosen} */
+    /** {@return whether the journal records all slots up to this one as chosen} */
     public boolean vouchesFor(long slot) {
         return slot <= Math.max(chosenUpTo, installed);
     }
 
-    /** {@return who is pinned, as a member of which cluster} */
+    /** {@return the pinned peer storages, each with its cluster} */
     public Collection<Pinned> pinned() {
         return pinned.values();
     }
 
-    /** {@return whether the other founders have confirmed this storage} */
+    /** {@return whether the other initial members have confirmed this storage} */
     public boolean isConfirmed() {
         return confirmed != null;
     }
 
-    /** {@return how long the leases may be that this node has granted and that may still last; 0 if there are none} */
+    /**
+     * {@return the maximum duration of leases that this node granted and that may still be valid; 0 if there are none}
+     */
     public long leaseNanosMax() {
         return leaseNanosMax;
     }
 
-    /** {@return where members were when that was written last; none while they are the founders} */
+    /** {@return the last recorded member addresses; empty while the members are the initial members} */
     public List<Contact> contacts() {
         return contacts == null ? List.of() : contacts.contacts();
     }
 
-    /** {@return what the runtime has written, to be said again} */
+    /** {@return the runtime records to append again} */
     List<RuntimeRecord> notes() {
         List<RuntimeRecord> notes = new ArrayList<>(pinned.values());
         if (confirmed != null) {

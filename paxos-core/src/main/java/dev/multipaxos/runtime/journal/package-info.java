@@ -1,9 +1,9 @@
 /**
- * The log on the disk, as the runtime uses it. Begin with {@link dev.multipaxos.runtime.journal.JournalWriter}, then {@link
- * dev.multipaxos.runtime.journal.JournalJob}, which has it write, {@link dev.multipaxos.runtime.journal.Standing}, what is said
- * again before a part of the journal goes, and {@link dev.multipaxos.runtime.journal.LogReader}, which serves members that lag.
- *
- * <p>What a caller owes: nothing that a record promises leaves the node before the writer says that the record is durable.
+ * The runtime's access to the journal (write-ahead log). Start with {@link
+ * dev.multipaxos.runtime.journal.JournalWriter} and {@link dev.multipaxos.runtime.journal.JournalJob}, which drives it.
+ * {@link dev.multipaxos.runtime.journal.Standing} holds the state that is rewritten before truncation, and {@link
+ * dev.multipaxos.runtime.journal.LogReader} serves lagging members.
+ * <p>Callers must not send a message that depends on a record until the writer reports the record as durable.
  */
 @NullMarked
 package dev.multipaxos.runtime.journal;

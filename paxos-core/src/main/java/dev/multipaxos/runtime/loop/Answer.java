@@ -1,15 +1,14 @@
 package dev.multipaxos.runtime.loop;
 
 /**
- * A letter with a frame for a client, which waits in its bytes until the loop takes it.
- *
- * @param <L> what it knows of the loop
+ * An event that carries an encoded frame for a client. The frame stays in the mailbox until the loop drains it.
+ * @param <L> the loop interface that handles the event
  */
 public interface Answer<L> extends Mail<L> {
 
     /** {@return the client's connection} */
     long connection();
 
-    /** {@return the bytes of the frame} */
+    /** {@return the size of the frame in bytes} */
     int bytes();
 }

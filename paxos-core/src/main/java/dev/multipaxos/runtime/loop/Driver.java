@@ -12,22 +12,20 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The gate between a replica and the world: a {@link Message.Binding} message leaves only when every record that was appended
- * before it is durable; everything else leaves at once ({@code docs/internals/protocol.md} §2). The same for the running node, the
- * simulator and the tests, so that what is tested is what runs.
- *
- * <p>A turn is any number of {@link #handle} and {@link #durable}, and one {@link #endTurn}. Not thread-safe: one thread owns it,
- * and the ports are called on that thread.
+ * Connects a replica to its journal, network and state machine. A {@link Message.Binding} message is sent only when
+ * every record appended before it is durable. All other messages are sent immediately ({@code
+ * docs/internals/protocol.md} §2). The running node, the simulator and the tests all use this class, so the tests
+ * exercise the production code.
+ * <p>A turn consists of any number of calls to {@link #handle} and {@link #durable}, followed by one {@link #endTurn}.
+ * Not thread-safe: one thread owns the driver, and the ports are called on that thread.
  */
 public final class Driver {
 
-    /** Where records go. */
+    /** Stores records. */
     public interface Journal {
         /**
-         * Writes a record behind all earlier ones.
-         *
-         * @param record the record
-         * @param promised the ballot that is promised, this record included
+         * Appends a record after all earlier ones.
+         * @param promised the highest promised ballot, including this record
          */
         void append(Record record, Ballot promised);
 
@@ -39,17 +37,12 @@ public final class Driver {
         void sync(long ticket);
     }
 
-    /** Where messages to others go. */
+    /** Sends messages to other nodes. */
     public interface Network {
-        /**
-         * Queues a message.
-         *
-         * @param to another node
-         * @param message what to say
-         */
+        /** Queues a message for another node. */
         void send(int to, Message message);
 
-        /** Pushes what was queued in this turn. */
+        /** Sends the messages queued in this turn. */
         void flush();
     }
 
@@ -65,32 +58,30 @@ public final class Driver {
         void readLog(int to, long fromSlot, long toSlot, int maxBytes);
     }
 
-    /** How many messages may wait for the disk: a few for each turn since it was last heard of. */
+    /** The maximum number of messages that wait for the disk. Each turn since the last completed sync adds a few. */
     private static final int PARKED_MAX = 16_384;
 
     /**
      * A message that waits for the disk.
-     *
-     * @param ticket how many records must be durable before it leaves
+     * @param ticket how many records must be durable before the message is sent
      * @param to the receiver
-     * @param message what it says
+     * @param message the message
      */
     public record Parked(long ticket, int to, Message message) {}
 
     /**
-     * What the gate remembers between two turns, as a value. Records are counted from the last durable one, so that a gate
-     * that has nothing to hold is equal to a new one, however much went through it.
-     *
-     * @param appended records that are not durable yet
-     * @param syncing of them, those that a sync was asked for
-     * @param parked the messages that wait, in ascending order of their tickets
+     * The driver's state between two turns, as a value. Records are counted from the last durable one, so a driver with
+     * nothing pending equals a new driver regardless of its history.
+     * @param appended the number of records that are not durable yet
+     * @param syncing how many of those records a sync was requested for
+     * @param parked the waiting messages, ascending by ticket
      */
     public record Held(long appended, long syncing, List<Parked> parked) {
 
-        /** Nothing waits. */
+        /** The state with nothing pending. */
         public static final Held NOTHING = new Held(0, 0, List.of());
 
-        /** Freezes the list. */
+        /** Copies the list. */
         public Held {
             parked = List.copyOf(parked);
         }
@@ -105,18 +96,11 @@ public final class Driver {
 
     private final ArrayDeque<Parked> parked = new ArrayDeque<>(); // ascending tickets
     private final ArrayDeque<Message> toSelf = new ArrayDeque<>();
-    private long appended; // records so far
-    private long durable; // of them, those on the disk
-    private long syncing; // of them, those that a sync was asked for
+    private long appended; // records appended so far
+    private long durable; // records that are durable
+    private long syncing; // records for which a sync was requested
 
-    /**
-     * Puts a replica behind the gate.
-     *
-     * @param replica the replica, from now on this driver's own
-     * @param journal where records go
-     * @param network where messages go
-     * @param application where chosen slots go
-     */
+    /** Creates a driver, which takes ownership of the replica. */
     public Driver(Replica replica, Journal journal, Network network, Application application) {
         this.self = replica.self();
         this.replica = replica;
@@ -125,7 +109,7 @@ public final class Driver {
         this.application = application;
     }
 
-    /** {@return what is held back; only between turns} */
+    /** {@return the pending state; valid only between turns} */
     public Held held() {
         List<Parked> waiting = new ArrayList<>();
         for (Parked next : parked) {
@@ -135,9 +119,8 @@ public final class Driver {
     }
 
     /**
-     * Puts a new driver back to where {@link #held} was taken; it counts records from the last durable one then.
-     *
-     * @param held what it holds back
+     * Restores a state returned by {@link #held} into a new driver. Tickets then count from the last record that was
+     * durable in that state.
      */
     public void restore(Held held) {
         appended = held.appended();
@@ -145,23 +128,18 @@ public final class Driver {
         parked.addAll(held.parked());
     }
 
-    /** {@return the replica, to look at} */
+    /** {@return the replica, for reading only} */
     public Replica replica() {
         return replica;
     }
 
-    /**
-     * Takes one input.
-     *
-     * @param input what happened
-     */
+    /** Passes one input to the replica. */
     public void handle(Input input) {
         OutOfLine.run(() -> replica.handle(input, effects));
     }
 
     /**
-     * The disk reached this far; what waited for it may leave.
-     *
+     * Records the progress of the disk, so that the messages waiting for it can be sent.
      * @param ticket how many records are durable
      */
     public void durable(long ticket) {
@@ -169,9 +147,9 @@ public final class Driver {
     }
 
     /**
-     * Ends a turn: says what was gathered, asks for a sync if somebody waits for one, and pushes. A message of the node to
-     * itself is handled in here, as soon as it may leave; a storage that is durable within {@link Journal#sync} therefore has
-     * everything settled when this returns.
+     * Ends a turn: emits the replica's batched messages, requests a sync if a message waits for one, and flushes the
+     * network. Messages from the node to itself are handled here as soon as they are released. With a storage that
+     * completes within {@link Journal#sync}, nothing is pending when this method returns.
      */
     public void endTurn() {
         do {
@@ -179,14 +157,14 @@ public final class Driver {
             if (!parked.isEmpty()
                     && Math.max(syncing, durable) < parked.getLast().ticket()) {
                 syncing = parked.getLast().ticket();
-                network.flush(); // what needs no disk is on its way while the disk works
+                network.flush(); // overlap sending the other messages with the sync
                 journal.sync(syncing);
             }
         } while (release());
         network.flush();
     }
 
-    /** Lets go what the disk has caught up with; says whether some of it was for the node itself, and so was handled. */
+    /** Releases the messages whose records are durable. Returns whether any message to the node itself was handled. */
     private boolean release() {
         while (!parked.isEmpty() && parked.getFirst().ticket() <= durable) {
             Parked next = parked.removeFirst();
@@ -199,7 +177,10 @@ public final class Driver {
         return handled;
     }
 
-    /** What is said again while the disk is slow waits once; and where a disk hangs, what cannot wait is lost, as any message may be. */
+    /**
+     * Parks a message unless an equal one is already parked. If the disk hangs and the queue is full, the message is
+     * dropped, which the protocol tolerates.
+     */
     private void park(int to, Message message) {
         for (Parked earlier : parked) {
             if (earlier.to() == to && earlier.message().equals(message)) {
@@ -228,7 +209,7 @@ public final class Driver {
 
         @Override
         public void send(int to, Message message) {
-            boolean waits = durable < appended || !parked.isEmpty(); // nothing overtakes what has waited longer
+            boolean waits = durable < appended || !parked.isEmpty(); // preserve the order of binding messages
             if (message instanceof Message.Binding && waits) {
                 park(to, message);
             } else {

@@ -5,17 +5,15 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Why a node does not run any more.
- *
- * @param node its id
- * @param cause what stopped it; null if it was closed
+ * The reason why a node has stopped.
+ * @param node the node's id
+ * @param cause the failure that stopped the node; null if it was closed
  */
 public record Ending(int node, @Nullable Throwable cause) {
 
     /**
-     * What a call is told.
-     *
-     * @param left whether its command had left for the log
+     * Creates the exception with which a call fails.
+     * @param left whether the call's command had already been sent towards the log
      */
     public PaxosException.NodeStopped exception(boolean left) {
         String outcome = left ? "the command had been sent and may be executed" : "nothing was executed for this call";

@@ -2,47 +2,44 @@ package dev.multipaxos.runtime.loop;
 
 import org.jspecify.annotations.Nullable;
 
-/** What is rare or slow at a node, for Java's flight recorder. Nothing where Java has none. */
+/** Reports rare or slow operations of a node to Java Flight Recorder. Does nothing if the JVM lacks it. */
 interface Flight {
 
     Flight NONE = new Flight() {};
 
-    /** Something that has begun, and is recorded when it ends. */
+    /** An operation in progress, which is recorded when it ends. */
     interface Lasting {
         /**
-         * It is over.
-         *
-         * @param slot which it was about, or 0
-         * @param size how much there was to do, or 0
+         * Ends the operation.
+         * @param slot the slot concerned, or 0
+         * @param size the amount of work, or 0
          */
         void end(long slot, long size);
     }
 
-    /**
-     * {@return what records the events of a node} A Java that was put together for one application may lack the module.
-     */
+    /** {@return the recorder for a node's events} A custom runtime image may lack the JFR module. */
     static Flight of(int node) {
         return ModuleLayer.boot().findModule("jdk.jfr").isPresent() ? new FlightEvents(node) : NONE;
     }
 
-    /** {@return a force of the journal that begins; null if nobody records them} */
+    /** Starts an event for a journal fsync. Returns null if the event is disabled. */
     default @Nullable Lasting force() {
         return null;
     }
 
-    /** {@return the execution of a slot that begins; null if nobody records them} */
+    /** Starts an event for applying a slot. Returns null if the event is disabled. */
     default @Nullable Lasting apply() {
         return null;
     }
 
-    /** {@return a snapshot that is begun; null if nobody records them} */
+    /** Starts an event for taking a snapshot. Returns null if the event is disabled. */
     default @Nullable Lasting snapshot() {
         return null;
     }
 
-    /** Another member leads, or none does. */
+    /** Records a leader change, including the loss of the leader. */
     default void leaderChanged(int leader, long round) {}
 
-    /** The protocol has stood still. */
+    /** Records that the protocol stalled. */
     default void stalled(long nanos) {}
 }

@@ -10,13 +10,13 @@ import jdk.jfr.Timespan;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The events that {@code docs/guide/metrics.md} lists. One object of each kind only tells whether somebody records that
- * kind: so nothing is made while nobody does.
+ * The JFR events listed in {@code docs/guide/metrics.md}. A static instance of each timed event type serves only to
+ * check whether the type is enabled, so nothing is allocated while it is disabled.
  */
 @SuppressWarnings("UnusedVariable") // the recorder reads the fields
 final class FlightEvents implements Flight {
 
-    /** What all of them tell. */
+    /** The fields common to all events. */
     @Category("Multipaxos")
     @StackTrace(false)
     private abstract static class NodeEvent extends Event {

@@ -5,36 +5,38 @@ import java.util.Collection;
 import java.util.List;
 
 /**
- * What the event loop has for another thread. The loop {@link #say}s many things in a turn and {@link #push}es once; the other
- * side takes everything at once.
- *
- * @param <T> what is handed over
+ * A batching queue from the event loop to another thread. The loop adds items with {@link #say} during a turn and
+ * publishes them with one {@link #push}. The consumer takes all items in one batch.
+ * @param <T> the item type
  */
 public final class Handover<T> {
 
-    private final List<T> said = new ArrayList<>(); // the loop's
-    private boolean isUrgent; // the loop's
+    private final List<T> said = new ArrayList<>(); // owned by the loop
+    private boolean isUrgent; // owned by the loop
     private final List<T> queue = new ArrayList<>(); // guarded by this
     private boolean finished; // guarded by this
     private boolean rung; // guarded by this
 
-    /** Notes one thing. Loop only. */
+    /** Adds an item for the next push. Loop only. */
     public void say(T thing) {
         said.add(thing);
         isUrgent = true;
     }
 
-    /** Notes one thing that wakes nobody: it goes with the next, or after {@link #hurry}. Loop only. */
+    /**
+     * Adds an item that does not trigger a push. It is published with the next urgent item, or after {@link #hurry}.
+     * Loop only.
+     */
     public void mention(T thing) {
         said.add(thing);
     }
 
-    /** What was only mentioned goes with the next push, too. Loop only. */
+    /** Makes the next push publish the items added by {@link #mention}. Loop only. */
     public void hurry() {
         isUrgent = true;
     }
 
-    /** Hands over what was said. Loop only. */
+    /** Publishes the added items if any is urgent. Loop only. */
     public void push() {
         boolean isDue = isUrgent && !said.isEmpty();
         isUrgent = false;
@@ -47,22 +49,21 @@ public final class Handover<T> {
         }
     }
 
-    /** {@return whether nothing was said that was not handed over} Loop only. */
+    /** {@return whether there are no unpublished items} Loop only. */
     public boolean isSilent() {
         return said.isEmpty();
     }
 
-    /** Takes back what was said and not handed over. Loop only. */
+    /** Removes the unpublished items. Loop only. */
     public void takeBack(Collection<? super T> into) {
         move(said, into);
     }
 
     /**
-     * Takes everything, after waiting for something.
-     *
-     * @param into empty, for what is taken; still empty if nothing came
-     * @param waitMillis how long to wait; 0 for ever
-     * @return false if nothing will come any more
+     * Waits for items, then takes all of them.
+     * @param into an empty collection that receives the items; stays empty if none arrived
+     * @param waitMillis the timeout; 0 waits indefinitely
+     * @return false if no more items will arrive
      */
     public synchronized boolean take(Collection<? super T> into, long waitMillis) {
         boolean more = await(waitMillis);
@@ -71,10 +72,9 @@ public final class Handover<T> {
     }
 
     /**
-     * Waits for something, and leaves it where it is.
-     *
-     * @param waitMillis how long to wait; 0 for ever
-     * @return false if there is nothing, and nothing will come any more
+     * Waits for items without taking them.
+     * @param waitMillis the timeout; 0 waits indefinitely
+     * @return false if the queue is empty and no more items will arrive
      */
     public synchronized boolean await(long waitMillis) {
         long deadline = System.nanoTime() + waitMillis * 1_000_000;
@@ -86,25 +86,26 @@ public final class Handover<T> {
             try {
                 wait(left);
             } catch (InterruptedException e) {
-                // Nobody ends these threads that way; a callback or a state machine may have left it set.
+                // These threads are never stopped by interruption. A callback or state machine may have left the flag
+                // set.
             }
         }
         rung = false;
         return !queue.isEmpty() || !finished;
     }
 
-    /** Ends the present wait of the other side, or else the next one, though nothing was handed over. Any thread. */
+    /** Wakes the consumer from its current wait, or else its next one, without publishing an item. Any thread. */
     public synchronized void ring() {
         rung = true;
         notifyAll();
     }
 
-    /** Takes what is there, without waiting. */
+    /** Takes all published items without waiting. */
     public synchronized void poll(Collection<? super T> into) {
         move(queue, into);
     }
 
-    /** One by one: {@code addAll} makes a copy of all of them first. */
+    /** Moves the items one by one, because {@code addAll} would copy them to an array first. */
     private static <T> void move(List<T> from, Collection<? super T> to) {
         for (int i = 0; i < from.size(); i++) {
             to.add(from.get(i));
@@ -112,12 +113,12 @@ public final class Handover<T> {
         from.clear();
     }
 
-    /** {@return whether nothing was handed over that was not taken} */
+    /** {@return whether all published items were taken} */
     public synchronized boolean isEmpty() {
         return queue.isEmpty();
     }
 
-    /** Nothing is waited for any more; what was handed over can still be taken. */
+    /** Stops all waiting. Items that were already published can still be taken. */
     public synchronized void finish() {
         finished = true;
         notifyAll();

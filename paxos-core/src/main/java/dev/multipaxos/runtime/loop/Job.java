@@ -3,20 +3,19 @@ package dev.multipaxos.runtime.loop;
 import dev.multipaxos.runtime.SteppedNode;
 
 /**
- * What one of a node's threads does over and over. Jobs have their steps in parts that never wait, for {@link SteppedNode}; a
- * thread takes them with {@link #step}.
+ * The work that one of a node's threads repeats by calling {@link #step}. Jobs also expose their steps as non-blocking
+ * methods, for {@link SteppedNode}.
  */
 public interface Job {
 
     /**
-     * Waits for something to do, and does it.
-     *
-     * @return false if nothing will come any more
-     * @throws Exception if it cannot be done: the node stops
+     * Waits for work and performs it.
+     * @return false if no more work will arrive
+     * @throws Exception if the work fails, which stops the node
      */
     boolean step() throws Exception;
 
-    /** The last act, whatever ended it. */
+    /** Cleans up after the last step, whatever ended the job. */
     default void ended() {}
 
     /** {@return whether it calls the application's code} */
@@ -25,10 +24,9 @@ public interface Job {
     }
 
     /**
-     * {@return whether what its thread is in may still touch the node's storage, or the store of a state machine that has
-     * its own: what that commits late the next start would have executed too}
-     *
-     * @param thread the one that does this job
+     * {@return whether the code that the thread is running may still access the node's storage, or a state machine's
+     * own store} A late commit to that store would make the next start apply the same slots as well.
+     * @param thread the thread that runs this job
      */
     default boolean mayTouchStorage(Thread thread) {
         return true;

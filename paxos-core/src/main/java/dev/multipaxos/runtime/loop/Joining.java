@@ -5,22 +5,21 @@ import dev.multipaxos.wire.Contact;
 import java.util.List;
 
 /**
- * How a node comes to a cluster that it has not founded, or finds its own again.
- *
- * @param address where others reach this node, {@code host:port}
- * @param foundingRecord what the cluster was founded with, encoded
- * @param contacts where members are, as one of them has said
- * @param seeds addresses where somebody may be who knows, {@code host:port}
- * @param zone in which zone this node is; empty if nobody said it
+ * The settings with which a node that is not an initial member joins a cluster, or rejoins its own.
+ * @param address this node's advertised address, {@code host:port}
+ * @param foundingRecord the cluster's encoded bootstrap configuration
+ * @param contacts the member addresses, as reported by one of the members
+ * @param seeds the addresses to ask about the cluster, {@code host:port}
+ * @param zone this node's zone; empty if none is configured
  */
 public record Joining(String address, Bytes foundingRecord, List<Contact> contacts, List<String> seeds, String zone) {
-    /** Freezes the lists. */
+    /** Copies the lists. */
     public Joining {
         contacts = List.copyOf(contacts);
         seeds = List.copyOf(seeds);
     }
 
-    /** Comes from no zone. */
+    /** Creates settings without a zone. */
     public Joining(String address, Bytes foundingRecord, List<Contact> contacts, List<String> seeds) {
         this(address, foundingRecord, contacts, seeds, "");
     }

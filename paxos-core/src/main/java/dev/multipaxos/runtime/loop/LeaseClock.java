@@ -4,8 +4,9 @@ import dev.multipaxos.wire.LeaseLimit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The clock of the leases: nanoseconds since the node was started. It knows what earlier lives may have granted, when this one may
- * grant, and tells other threads, too, whether this node holds one. Owned by the event loop but for {@link #now} and {@link #isHeld}.
+ * The clock for leases, in nanoseconds since the node started. It tracks which leases earlier runs may have granted and
+ * when this run may grant its own, and publishes to other threads whether this node holds a lease. Owned by the event
+ * loop, except for {@link #now} and {@link #isHeld}.
  */
 public final class LeaseClock {
 
@@ -17,29 +18,26 @@ public final class LeaseClock {
     private volatile long heldUntil = Long.MIN_VALUE;
 
     /**
-     * Starts at 0.
-     *
+     * Creates a clock that starts at 0.
      * @param time the monotonic clock
-     * @param grantNanos how long the leases may be that this node grants; 0: it grants none
-     * @param recordedNanos how long, as the journal says, those may be that earlier lives granted
+     * @param grantNanos the maximum duration of the leases that this node grants; 0 if it grants none
+     * @param recordedNanos the maximum duration of the leases granted by earlier runs, according to the journal
      */
     public LeaseClock(TimeSource time, long grantNanos, long recordedNanos) {
         this.time = time;
         this.startNanos = time.nanoTime();
         this.grantNanos = grantNanos;
-        this.awaited = Math.max(grantNanos, recordedNanos); // damage may have swallowed the record
+        this.awaited = Math.max(grantNanos, recordedNanos); // the record may have been lost to corruption
     }
 
-    /** {@return when the leases end that earlier lives may have granted; 0 if there are none} */
+    /** {@return when the leases that earlier runs may have granted expire; 0 if there are none} */
     public long awaited() {
         return awaited;
     }
 
     /**
-     * Says, once, what must be on the disk before this node grants a lease: not before those of earlier lives are over, since only the
-     * last record counts.
-     *
-     * @param now the time
+     * Returns, once, the record that must be durable before this node grants a lease. Only the last such record counts,
+     * so it is not due until the leases of earlier runs have expired.
      * @return the record; null if none is due
      */
     @Nullable
@@ -51,7 +49,7 @@ public final class LeaseClock {
         return new LeaseLimit(grantNanos);
     }
 
-    /** There are other members now, to whom this node may grant leases so long. */
+    /** Sets the maximum duration of the leases that this node may grant, after the membership has changed. */
     public void mayGrant(long nanos) {
         if (grantNanos != nanos) {
             grantNanos = nanos;
@@ -64,12 +62,12 @@ public final class LeaseClock {
         return time.nanoTime() - startNanos;
     }
 
-    /** {@return the time as deadlines have it; any thread} */
+    /** {@return the time on the clock that deadlines use; any thread} */
     public long nanoTime() {
         return time.nanoTime();
     }
 
-    /** Until when the node holds a lease; {@link Long#MIN_VALUE} if it holds none. */
+    /** Sets when the node's lease expires; {@link Long#MIN_VALUE} if it holds none. */
     public void heldUntil(long nanos) {
         if (heldUntil != nanos) {
             heldUntil = nanos;

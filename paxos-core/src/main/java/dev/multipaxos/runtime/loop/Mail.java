@@ -1,16 +1,11 @@
 package dev.multipaxos.runtime.loop;
 
 /**
- * What other threads tell the event loop.
- *
- * @param <L> what it knows of the loop: the few methods that take letters of its room
+ * An event that another thread sends to the event loop.
+ * @param <L> the loop interface that handles the events of this event's package
  */
 public interface Mail<L> {
 
-    /**
-     * Hands this to the one method that handles its kind.
-     *
-     * @param loop the loop, on its thread
-     */
+    /** Calls the handler for this kind of event, on the loop's thread. */
     void deliverTo(L loop);
 }

@@ -13,30 +13,30 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What waits for the event loop: many threads add, the loop takes everything at once. Two lists change places, so that a turn
- * takes the lock once whatever the number of letters.
- *
- * <p>Frames are bounded in bytes, and dropped beyond: a lost frame costs only time. What a turn has taken counts until
- * the next one begins. Each {@link Part} has a bound of its own, so that none crowds out what members say to each
- * other; and long frames leave an eighth of it to short ones, so that a heartbeat is not dropped because values are
- * many. Calls are bounded by their {@link Room} before they come here, everything else by what the loop itself has
- * asked for; neither is ever lost.
- *
- * @param <L> who takes the letters
+ * The event loop's input queue. Many threads add events, and the loop drains them in one batch. Two lists are swapped,
+ * so a turn acquires the lock once regardless of the number of events.
+ * <p>Frames are limited in bytes and dropped above the limit, since a lost frame costs only time. Drained frames count
+ * against the limit until the next turn begins. Each {@link Part} has its own limit, so that no other traffic crowds
+ * out messages between members. An eighth of each limit is reserved for short frames, so that a flood of values does
+ * not cause heartbeats to be dropped. Calls are limited by their {@link Room} before they are added, and all other
+ * events by the work that the loop itself requested. Neither is ever dropped.
+ * @param <L> the loop that handles the events
  */
 public final class Mailbox<L> {
 
-    /** Who fills it with what has a size, and how many sixteenths of the bytes may be theirs. */
+    /** A source of size-limited events, with its share of the byte limit in sixteenths. */
     public enum Part {
-        /** What members say. */
+        /** Messages from members. */
         MEMBERS(6),
-        /** What clients send. */
+        /** Requests from clients. */
         CLIENTS(4),
-        /** What members send as bulk. */
+        /** Bulk data from members. */
         BULK(2),
-        /** What this node has for clients: half of it waits, the other half is what a turn has taken. */
+        /**
+         * Responses to clients. Half of the share is for queued responses, and half for those that a turn has drained.
+         */
         ANSWERS(3),
-        /** What this node has read for members that lag. */
+        /** Values read from the journal for lagging members. */
         LOG(1);
 
         private final int sixteenths;
@@ -46,7 +46,7 @@ public final class Mailbox<L> {
         }
     }
 
-    /** What one part has of it. */
+    /** The byte usage of one part. */
     private static final class Share {
         private final long max;
         private long filling;
@@ -73,7 +73,7 @@ public final class Mailbox<L> {
 
     private final Object lock = new Object();
     private final long bytesMax;
-    private final @Nullable Share[] shares = new Share[PARTS.length]; // each is made when it is first needed
+    private final @Nullable Share[] shares = new Share[PARTS.length]; // created lazily
     private List<Mail<? super L>> filling = new ArrayList<>();
     private List<Mail<? super L>> draining = new ArrayList<>();
     private boolean closed;
@@ -84,15 +84,14 @@ public final class Mailbox<L> {
     private volatile Runnable alarm = this::unpark;
 
     /**
-     * Makes an empty mailbox.
-     *
-     * @param bytesMax how many bytes all parts together may have, besides at least one frame each
+     * Creates an empty mailbox.
+     * @param bytesMax the byte limit of all parts together; each part can always hold at least one frame
      */
     public Mailbox(long bytesMax) {
         this.bytesMax = bytesMax;
     }
 
-    @SuppressWarnings("EnumOrdinal") // an EnumMap would be two more objects to look at in each turn
+    @SuppressWarnings("EnumOrdinal") // an EnumMap would add two objects to access in each turn
     private Share share(Part part) {
         Share share = shares[part.ordinal()];
         if (share == null) {
@@ -102,7 +101,7 @@ public final class Mailbox<L> {
         return share;
     }
 
-    /** Adds a letter and wakes the loop; false if the mailbox is closed. */
+    /** Adds an event and wakes the loop. Returns false if the mailbox is closed. */
     public boolean add(Mail<? super L> mail) {
         synchronized (lock) {
             if (closed) {
@@ -114,7 +113,10 @@ public final class Mailbox<L> {
         return true;
     }
 
-    /** Adds what has a size, without waking the loop: {@link #wake} follows at the end of the burst. False if it was dropped. */
+    /**
+     * Adds a size-limited event without waking the loop; call {@link #wake} at the end of the burst. Returns false if
+     * the event was dropped.
+     */
     public boolean add(Part part, Mail<? super L> mail, int bytes) {
         synchronized (lock) {
             Share share = share(part);
@@ -132,11 +134,10 @@ public final class Mailbox<L> {
     }
 
     /**
-     * Adds an answer, without waking the loop. Where there is no room for it, whoever of the clients has most waiting loses its
-     * connection and what waits for it: none pays for what another one asks.
-     *
-     * @param reply the answer
-     * @param lost makes the letter that says which connection is to be closed
+     * Adds a response without waking the loop. If the limit is reached, the client with the most queued bytes loses its
+     * connection and its queued responses, so that one client's load does not penalize the others.
+     * @param reply the response
+     * @param lost creates the event that closes a connection
      */
     public void answer(Answer<? super L> reply, LongFunction<Mail<? super L>> lost) {
         synchronized (lock) {
@@ -155,12 +156,12 @@ public final class Mailbox<L> {
                     return;
                 }
             }
-            share.filling += reply.bytes(); // no more than the other one's were
+            share.filling += reply.bytes(); // at most as many bytes as were just freed
             filling.add(reply);
         }
     }
 
-    /** {@return the connection with the most bytes that wait, one more answer included} */
+    /** {@return the connection with the most queued bytes, counting the additional response} */
     private long mostAnswered(Answer<?> more) {
         Map<Long, Long> bytes = new LinkedHashMap<>();
         bytes.put(more.connection(), (long) more.bytes());
@@ -172,7 +173,7 @@ public final class Mailbox<L> {
         return Collections.max(bytes.entrySet(), Map.Entry.comparingByValue()).getKey();
     }
 
-    /** {@return how many bytes of answers were thrown away} */
+    /** Discards the queued responses of a connection, and returns their size in bytes. */
     private long withdraw(long connection) {
         long[] bytes = new long[1];
         filling.removeIf(mail -> {
@@ -185,13 +186,13 @@ public final class Mailbox<L> {
         return bytes[0];
     }
 
-    /** Tells the loop to look at what other threads have published, without a letter. */
+    /** Makes the loop check the state that other threads have published, without adding an event. */
     public void poke() {
         poked = true;
         wake();
     }
 
-    /** Wakes the loop if it sleeps; costs little if it does not. */
+    /** Wakes the loop if it is sleeping. Cheap if it is not. */
     public void wake() {
         alarm.run();
     }
@@ -202,17 +203,17 @@ public final class Mailbox<L> {
         }
     }
 
-    /** From now on the loop is woken in this way, and does not {@link #await}. */
+    /** Replaces the wake-up mechanism, for a loop that does not call {@link #await}. */
     public void wakeBy(Runnable how) {
         alarm = how;
     }
 
-    /** From now on a poke counts again: the caller looks at what was published, then takes the mail. Loop only. */
+    /** Clears the poke flag. The caller then reads the published state and drains the mailbox. Loop only. */
     public void heed() {
         poked = false;
     }
 
-    /** Takes everything; the list is the caller's until the next call. Loop only. */
+    /** Removes and returns all events. The caller owns the list until the next call. Loop only. */
     public List<Mail<? super L>> drain() {
         draining.clear();
         synchronized (lock) {
@@ -228,14 +229,14 @@ public final class Mailbox<L> {
         }
     }
 
-    /** Sleeps until something arrives, or for so long. Loop only. */
+    /** Sleeps until an event arrives or the timeout expires. Loop only. */
     public void await(long nanos) {
         owner = Thread.currentThread();
         asleep = true;
         if (!hasMail() && nanos > 0) {
             LockSupport.parkNanos(this, nanos);
-            Thread.interrupted(); // a callback may have left it set, and then nothing would park; the loop ends
-            // otherwise
+            Thread.interrupted(); // a flag left set by a callback would prevent parking
+            // The loop is never stopped by interruption.
         }
         asleep = false;
     }
@@ -251,14 +252,14 @@ public final class Mailbox<L> {
         }
     }
 
-    /** {@return what waits now; any thread} */
+    /** {@return a copy of the queued events; any thread} */
     public List<Mail<? super L>> waiting() {
         synchronized (lock) {
             return new ArrayList<>(filling);
         }
     }
 
-    /** Lets go of letters that nobody waits for any more, none of which may have a size; any thread. */
+    /** Removes obsolete events, none of which may be size-limited. Any thread. */
     public void forget(Predicate<Mail<? super L>> isOver) {
         synchronized (lock) {
             filling.removeIf(isOver);
@@ -266,8 +267,8 @@ public final class Mailbox<L> {
     }
 
     /**
-     * From now on nothing is added. What was is returned, behind what was drained last: a loop that failed has not delivered all
-     * of it. Loop only.
+     * Closes the mailbox. Returns the last drained events followed by the queued ones, because a loop that failed may
+     * not have delivered all that it drained. Loop only.
      */
     public List<Mail<? super L>> close() {
         synchronized (lock) {
@@ -280,7 +281,7 @@ public final class Mailbox<L> {
         }
     }
 
-    /** {@return how many bytes wait, or were taken by the last turn} */
+    /** {@return the bytes that are queued or were drained by the last turn} */
     public long bytes() {
         synchronized (lock) {
             return Stream.of(shares)

@@ -13,28 +13,27 @@ import dev.multipaxos.spi.Transport;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a node was told, checked.
- *
- * @param node its id
- * @param group its group
- * @param membership the founding members
- * @param bind where it listens
- * @param storage its memory
- * @param transport its connections
- * @param timing its times
- * @param limits its bounds
- * @param retention what it keeps of the past
- * @param version which version of the application it is
- * @param forcesOnLoop whether the loop forces the journal itself
- * @param forgetsRefusal whether it starts on a storage that keeps a refusal of the other members
- * @param listener who is told
- * @param stateMachine what is replicated
- * @param commands how commands become bytes
- * @param answers how answers become bytes
- * @param joining how it comes to a cluster that it has not founded; null if it is started as a founder
- * @param priority how much it wants to lead: whoever has more leads, if it can
- * @param <C> commands
- * @param <R> their answers
+ * The validated configuration of a node.
+ * @param node the node's id
+ * @param group the node's group
+ * @param membership the initial members
+ * @param bind the listen address
+ * @param storage the durable storage
+ * @param transport the network transport
+ * @param timing the timeouts and intervals
+ * @param limits the size limits
+ * @param retention the snapshot and log retention settings
+ * @param version the application version
+ * @param forcesOnLoop whether the event loop fsyncs the journal itself
+ * @param forgetsRefusal whether to start although the storage records that other members refused it
+ * @param listener receives the node's events
+ * @param stateMachine the replicated state machine
+ * @param commands the codec for commands
+ * @param answers the codec for results
+ * @param joining how the node joins an existing cluster; null if it starts as an initial member
+ * @param priority the leader priority; the eligible node with the highest priority leads
+ * @param <C> the command type
+ * @param <R> the result type
  */
 public record NodeSettings<C, R>(
         int node,
@@ -56,7 +55,7 @@ public record NodeSettings<C, R>(
         @Nullable Joining joining,
         int priority) {
 
-    /** {@return where others reach this node, {@code host:port}} */
+    /** {@return this node's advertised address, {@code host:port}} */
     public String address() {
         if (joining != null) {
             return joining.address();
@@ -64,7 +63,7 @@ public record NodeSettings<C, R>(
         return founder().address();
     }
 
-    /** {@return in which zone this node is; empty if nobody said it} */
+    /** {@return this node's zone; empty if none is configured} */
     public String zone() {
         return joining != null ? joining.zone() : founder().zone();
     }

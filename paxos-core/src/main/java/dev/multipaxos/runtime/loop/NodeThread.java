@@ -2,18 +2,15 @@ package dev.multipaxos.runtime.loop;
 
 import java.util.function.Consumer;
 
-/** A thread of a node. Never interrupted by the library: that would close a file under it. */
+/** A thread of a node. The library never interrupts it, because that would close a file channel that it is using. */
 public final class NodeThread extends Thread {
 
     private final Job job;
     private final Consumer<Throwable> failed;
 
     /**
-     * Makes the thread.
-     *
-     * @param name its name
-     * @param job what it does
-     * @param failed is told what the job threw; the thread ends then
+     * Creates a thread that runs a job.
+     * @param failed receives any exception that the job throws, after which the thread ends
      */
     public NodeThread(String name, Job job, Consumer<Throwable> failed) {
         super(name);
@@ -21,7 +18,7 @@ public final class NodeThread extends Thread {
         this.failed = failed;
     }
 
-    /** {@return whether the calling thread is the one that does a job} */
+    /** {@return whether the calling thread runs the given job} */
     public static boolean isDoing(Job job) {
         return Thread.currentThread() instanceof NodeThread own && own.job == job;
     }
@@ -31,7 +28,7 @@ public final class NodeThread extends Thread {
         return job.runsApplicationCode();
     }
 
-    /** {@return whether what it is in may still touch the node's storage, or the store of a state machine that has its own} */
+    /** {@return whether the running code may still access the node's storage, or a state machine's own store} */
     public boolean mayTouchStorage() {
         return job.mayTouchStorage(this);
     }
@@ -43,7 +40,7 @@ public final class NodeThread extends Thread {
             while (more) {
                 more = job.step();
             }
-        } catch (Throwable thrown) { // of the disk, the state machine, a broken invariant: to go on would be to guess
+        } catch (Throwable thrown) { // disk, state machine or invariant failure: unsafe to continue
             failed.accept(thrown);
         }
         job.ended();

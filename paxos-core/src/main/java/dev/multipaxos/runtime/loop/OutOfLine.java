@@ -5,14 +5,14 @@ import java.lang.invoke.MethodHandles;
 import java.lang.invoke.MethodType;
 
 /**
- * Runs a large step so that the JIT compiler makes code for it once. Left alone, the compiler copies the whole way from
- * the protocol to the socket into each method that may send something, and does all of them again whenever one branch
- * on that way is taken for the first time ({@code docs/decisions/0049}). A call costs a few nanoseconds and a small
- * object: it is for what happens once a turn or message, not once a command.
+ * Runs a large step without inlining, so that the JIT compiler compiles it once. Otherwise the compiler inlines the
+ * entire path from the protocol to the socket into each method that may send, and recompiles all of them whenever a
+ * branch on that path is first taken ({@code docs/decisions/0049}). A call costs a few nanoseconds and a small object,
+ * so use it per turn or per message, not per command.
  */
 public final class OutOfLine {
 
-    /** The compiler looks through a handle only if it is a constant, and so this one is not. */
+    /** Deliberately not final: the compiler inlines through a method handle only if it is a constant. */
     @SuppressWarnings({"FieldMayBeFinal", "NonFinalStaticField"})
     private static MethodHandle run = findRun();
 
@@ -26,7 +26,7 @@ public final class OutOfLine {
         }
     }
 
-    /** Runs a step now, on this thread, and lets through what it throws. */
+    /** Runs a step on the calling thread and propagates any exception. */
     public static void run(Runnable step) {
         try {
             run.invokeExact(step);
@@ -35,7 +35,7 @@ public final class OutOfLine {
         }
     }
 
-    /** Throws it as it is, even a checked exception that the step has thrown without declaring it. */
+    /** Rethrows an exception unchanged, even a checked exception that the step did not declare. */
     @SuppressWarnings("unchecked")
     private static <T extends Throwable> void rethrow(Throwable thrown) throws T {
         throw (T) thrown;

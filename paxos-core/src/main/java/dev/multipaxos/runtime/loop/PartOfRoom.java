@@ -1,6 +1,6 @@
 package dev.multipaxos.runtime.loop;
 
-/** What one group may take of the {@link Room} of its host. Thread-safe. */
+/** One group's share of its host's request budget ({@link Room}). Thread-safe. */
 public final class PartOfRoom extends Room {
 
     private final Room whole;
@@ -16,7 +16,7 @@ public final class PartOfRoom extends Room {
     @Override
     public synchronized boolean enter(int calls, long size) {
         if (closed) {
-            return true; // the call is told that the group has stopped
+            return true; // the call will fail because the group has stopped
         } else if (!super.enter(calls, size)) {
             return false;
         } else if (!whole.enter(calls, size)) {
@@ -34,7 +34,7 @@ public final class PartOfRoom extends Room {
         }
     }
 
-    /** The group has stopped: the others get back all that it has taken. */
+    /** Returns the stopped group's entire usage to the host's budget. */
     public synchronized void close() {
         leave(count(), bytes());
         closed = true;

@@ -8,24 +8,28 @@ import java.util.List;
 import java.util.function.LongSupplier;
 
 /**
- * Keeps every open session alive once, through the log, so that log time may then run ahead by less than the time-out and none
- * expires. A session that is not in the list was opened after it was asked for, and so used since then. Owned by the event loop.
+ * Refreshes every open session once through the log, so that log time can then advance by less than the session timeout
+ * without expiring any session. A session that is missing from the list was opened after the list was requested, so it
+ * has been used since then. Owned by the event loop.
  */
 public final class Renewal {
 
     static final long NONE = Long.MIN_VALUE;
 
-    /** The id of no session, for those begin with the number of a slot: a batch that only says the time needs some command. */
+    /**
+     * A batch that only advances the time still needs a command. This id matches no session, because session ids begin
+     * with a slot number.
+     */
     private static final List<Long> NOBODY = List.of(1L);
 
     private final LongSupplier logMillis;
     private final Runnable askSessions;
-    private boolean asked; // the answer is on its way
-    private boolean dropped; // and comes too late
-    private long askedMillis; // in log time; NONE if only the time is to be said
-    private List<Long> left = List.of(); // ids, to be kept alive
-    private boolean all; // none of those that are open is gone from them yet
-    private long lastSlot; // that has some of these commands; 0 while there is none, or some are left
+    private boolean asked; // the list of sessions was requested
+    private boolean dropped; // the pending response is obsolete
+    private long askedMillis; // in log time; NONE if the batch only advances the time
+    private List<Long> left = List.of(); // ids of the sessions still to refresh
+    private boolean all; // left still contains every open session
+    private long lastSlot; // slot of the last refresh batch; 0 until all batches are proposed
 
     Renewal(LongSupplier logMillis, Runnable askSessions) {
         this.logMillis = logMillis;
@@ -33,10 +37,9 @@ public final class Renewal {
     }
 
     /**
-     * Asks for the sessions, unless a renewal is under way. It is from the log's time that log time may run ahead: if no command has said
-     * the time for a while, one does so first.
-     *
-     * @param sinceMillis the log's time should be as late as this
+     * Requests the list of sessions, unless a renewal is in progress. Log time may advance relative to its value at the
+     * request, so if that value is stale, a batch that updates it is proposed first.
+     * @param sinceMillis the earliest log time that is not stale
      */
     void begin(long sinceMillis) {
         if (isUnderWay()) {
@@ -57,7 +60,7 @@ public final class Renewal {
         return asked || !left.isEmpty() || lastSlot != 0;
     }
 
-    /** Wants a batch that only says the time, unless there will be one anyway. */
+    /** Requests a batch that only advances log time, unless a renewal is in progress. */
     public void sayTime() {
         if (!isUnderWay()) {
             askedMillis = NONE;
@@ -78,12 +81,15 @@ public final class Renewal {
         return !left.isEmpty();
     }
 
-    /** {@return whether the next batch of so many bytes has a command for every open session: then none expires in it, whatever its time} */
+    /**
+     * {@return whether the next batch of this size refreshes every open session} If so, no session expires in that
+     * batch, whatever its timestamp.
+     */
     public boolean isWhole(int bytesMax) {
         return all && left.size() <= bytesMax / Commands.OVERHEAD_BYTES;
     }
 
-    /** {@return the next of them, encoded: as many as fit, and one at least} */
+    /** Removes and encodes as many refresh commands as fit, and at least one. */
     public Bytes take(int bytesMax) {
         int count = Math.min(left.size(), Math.max(1, bytesMax / Commands.OVERHEAD_BYTES));
         List<Command> commands = new ArrayList<>(count);
@@ -95,16 +101,16 @@ public final class Renewal {
         return Commands.encode(commands);
     }
 
-    /** Learns in which slot those were proposed that were taken last. */
+    /** Records the slot in which the last batch from {@link #take} was proposed. */
     public void proposed(long slot) {
         lastSlot = left.isEmpty() ? slot : 0;
     }
 
     /**
-     * Ends the renewal once all of it is chosen; before, another leader might put nothing in its place, and still choose what comes behind.
-     *
+     * Ends the renewal once all its batches are chosen. Until then, another leader could replace them with no-ops and
+     * still choose later slots.
      * @param chosenUpTo the end of the chosen prefix
-     * @return a log time since which every open session was used; {@link #NONE} if no renewal has ended
+     * @return a log time since which every open session has been used; {@link #NONE} if no renewal has ended
      */
     long finish(long chosenUpTo) {
         if (lastSlot == 0 || chosenUpTo < lastSlot) {
@@ -114,7 +120,7 @@ public final class Renewal {
         return askedMillis;
     }
 
-    /** Gives it up: this node leads no more, or again. */
+    /** Abandons the renewal because this node lost or regained leadership. */
     public void drop() {
         left = List.of();
         all = false;

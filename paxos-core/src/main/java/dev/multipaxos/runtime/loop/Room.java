@@ -3,7 +3,7 @@ package dev.multipaxos.runtime.loop;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** How much room is left for what waits at a node: bounded in count and bytes. Thread-safe. */
+/** Limits the number and total size of the pending requests at a node. Thread-safe. */
 public sealed class Room permits PartOfRoom {
 
     private final int countMax;
@@ -16,7 +16,7 @@ public sealed class Room permits PartOfRoom {
         this.bytesMax = bytesMax;
     }
 
-    /** Takes room for some calls; false, and nothing taken, if there is not enough. */
+    /** Acquires capacity for calls. Returns false, and acquires nothing, if there is not enough. */
     public boolean enter(int calls, long size) {
         if (count.addAndGet(calls) > countMax) {
             count.addAndGet(-calls);
@@ -29,7 +29,7 @@ public sealed class Room permits PartOfRoom {
         return true;
     }
 
-    /** Gives back what was taken. */
+    /** Releases acquired capacity. */
     public void leave(int calls, long size) {
         count.addAndGet(-calls);
         bytes.addAndGet(-size);

@@ -16,9 +16,12 @@ public interface TimeSource {
         }
     };
 
-    /** {@return nanoseconds since anything; never goes back within a life of the node, and may stand still while the machine sleeps} */
+    /**
+     * {@return nanoseconds since an arbitrary origin} The value is monotonic within one run of the node, and may pause
+     * while the machine sleeps.
+     */
     long nanoTime();
 
-    /** {@return milliseconds since 1970, as the wall clock has it; may jump} */
+    /** {@return the wall-clock time in milliseconds since 1970, which may jump} */
     long currentTimeMillis();
 }

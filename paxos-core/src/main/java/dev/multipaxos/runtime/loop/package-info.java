@@ -1,14 +1,12 @@
 /**
- * What the event loop is made of, and the threads beside it. Begin with {@link dev.multipaxos.runtime.loop.Driver}, then {@link
- * dev.multipaxos.runtime.loop.Mailbox} and {@link dev.multipaxos.runtime.loop.Handover}: the two ways between the loop and other
- * threads.
- *
- * <p>What a caller owes:
- *
+ * The building blocks of the event loop and its auxiliary threads. Start with {@link
+ * dev.multipaxos.runtime.loop.Driver}. {@link dev.multipaxos.runtime.loop.Mailbox} carries events to the loop, and
+ * {@link dev.multipaxos.runtime.loop.Handover} carries work from the loop to other threads.
+ * <p>Callers must follow these rules:
  * <ul>
- *   <li>only the loop's thread calls the driver and drains the mailbox;
- *   <li>whoever publishes a number for the loop pokes the mailbox behind it;
- *   <li>what was said to a {@code Handover} is pushed at the end of the turn.
+ * <li>Only the loop's thread calls the driver and drains the mailbox.
+ * <li>A thread that publishes a value for the loop pokes the mailbox afterwards.
+ * <li>Items added to a {@code Handover} are pushed at the end of the turn.
  * </ul>
  */
 @NullMarked

@@ -3,7 +3,7 @@ package dev.multipaxos.runtime.peer;
 import java.util.Locale;
 import java.util.Set;
 
-/** What an address, {@code host:port}, means, however it is written. Stateless; any thread. */
+/** Normalizes and validates {@code host:port} addresses. Stateless and thread-safe. */
 public final class Address {
     private static final String LOOPBACK = "127.0.0.1";
     private static final int BYTE_ORDER_MARK = 0xFEFF;
@@ -12,11 +12,8 @@ public final class Address {
     private Address() {}
 
     /**
-     * Writes an address in the one way in which founding records have it: lower case, no spaces, no zeros before the
-     * port, {@code 127.0.0.1} for this machine.
-     *
-     * @param text the address; what is none comes back in lower case
-     * @return the same address
+     * Returns the canonical form used in founding records: lower case, no surrounding spaces, no leading zeros in the
+     * port, and {@code 127.0.0.1} for loopback names. Text that is not an address is returned in lower case.
      */
     public static String plain(String text) {
         String lower = text.strip().toLowerCase(Locale.ROOT);
@@ -29,21 +26,14 @@ public final class Address {
         return (LOOPBACK_NAMES.contains(host) ? LOOPBACK : host) + ":" + port;
     }
 
-    /**
-     * Tells whether an address can be reached from its own machine only.
-     *
-     * @param text the address
-     * @return whether its host is written as a loopback address; names are not looked up
-     */
+    /** {@return whether the host is written as a loopback address} Names are not resolved. */
     public static boolean isLoopback(String text) {
         return plain(text).startsWith("127.");
     }
 
     /**
-     * Finds what is wrong with an address.
-     *
-     * @param text the address
-     * @return a sentence that says what to write instead; empty if all is well. Port 0 is well here
+     * Validates an address. Port 0 is allowed.
+     * @return a sentence that explains how to correct the address; empty if it is valid
      */
     public static String problem(String text) {
         String named = "address '" + text + "' ";
@@ -77,10 +67,9 @@ public final class Address {
     }
 
     /**
-     * Finds a character that nobody sees, as texts have it that come from a file or a web page: it would be looked up as a part of the name.
-     *
-     * @param text any text
-     * @return the end of a sentence about the text; empty if there is none
+     * Finds an invisible character, as often occurs in text from a file or web page. It would be resolved as part of
+     * the host name.
+     * @return the end of a sentence about the text; empty if there is no such character
      */
     public static String unseen(String text) {
         return text.codePoints()
@@ -94,7 +83,7 @@ public final class Address {
                 .orElse("");
     }
 
-    /** Spaces that are not what a space bar makes count; those that it makes are named as such. */
+    /** Unusual Unicode spaces count as invisible. Ordinary whitespace is reported separately. */
     private static boolean isUnseen(int character) {
         return Character.getType(character) == Character.FORMAT
                 || (Character.isSpaceChar(character) && character != ' ')
@@ -102,10 +91,8 @@ public final class Address {
     }
 
     /**
-     * Finds what is wrong with an address at which others are to reach somebody.
-     *
-     * @param text the address
-     * @return as {@link #problem}, but port 0 is wrong
+     * Validates an address that other nodes connect to.
+     * @return the same as {@link #problem}, except that port 0 is invalid
      */
     public static String remoteProblem(String text) {
         String problem = problem(text);

@@ -14,8 +14,9 @@ import java.util.TreeMap;
 import org.slf4j.Logger;
 
 /**
- * Where nodes can be reached, as far as anybody has said, and whom this node dials. An address is a hint that decides nothing: who answers there
- * proves itself by its greeting. What a node has said in its latest life counts. Owned by the event loop but for {@link #members}.
+ * Tracks the known addresses of nodes and connects to them. An address is only a hint: the node that responds there
+ * must identify itself in the handshake. The address from a node's latest run takes precedence. Owned by the event
+ * loop, except for {@link #members}.
  */
 public final class AddressBook {
     private static final Logger LOG = NodeLog.of(AddressBook.class);
@@ -26,15 +27,13 @@ public final class AddressBook {
     private final Map<Integer, String> dialled = new HashMap<>();
     private Register register;
     private boolean begun;
-    private boolean moved; // has a member, and the disk does not know it
+    private boolean moved; // a member's new address is not persisted yet
     private volatile Map<Integer, String> members = Map.of();
 
     /**
-     * Begins.
-     *
-     * @param self where this node can be reached
-     * @param transport dials
-     * @param register what the log says of the members
+     * Creates an address book.
+     * @param self this node's contact
+     * @param register the membership according to the log
      */
     public AddressBook(Contact self, Transport transport, Register register) {
         this.self = self.node();
@@ -43,13 +42,13 @@ public final class AddressBook {
         contacts.put(self.node(), self);
     }
 
-    /** The transport runs: all that are known are dialled. */
+    /** Connects to all known nodes once the transport has started. */
     public void begin() {
         begun = true;
         contacts.values().forEach(this::dial);
     }
 
-    /** Somebody says where a node is. */
+    /** Records a reported address. */
     public void learn(Contact contact) {
         Contact known = contacts.get(contact.node());
         if (contact.node() == self
@@ -67,12 +66,14 @@ public final class AddressBook {
         }
     }
 
-    /** Whether two addresses are one, written in two ways perhaps. */
+    /** Compares two addresses in canonical form. */
     private static boolean isSame(String one, String other) {
         return Address.plain(one).equals(Address.plain(other));
     }
 
-    /** {@return whether a member has moved since this was asked last: a later start must find it there} */
+    /**
+     * {@return whether a member's address changed since the last call} If so, it must be persisted for the next start.
+     */
     public boolean takeMoved() {
         boolean was = moved;
         moved = false;
@@ -92,8 +93,8 @@ public final class AddressBook {
     }
 
     /**
-     * The log says something new of the members: those that were removed are dialled no more. Where one is connected that stays, so that it can
-     * learn it.
+     * Handles a membership change by no longer connecting to removed members. An existing connection stays open, so
+     * that the member can learn of its removal.
      */
     public void follow(Register now, Set<Integer> connected) {
         register = now;
@@ -105,7 +106,7 @@ public final class AddressBook {
         publish();
     }
 
-    /** A node cannot be reached any more. */
+    /** Handles a lost connection, and forgets the node if it was removed. */
     public void lost(int node) {
         if (node != self && register.isRemoved(node)) {
             contacts.remove(node);
@@ -115,7 +116,7 @@ public final class AddressBook {
         }
     }
 
-    /** Some that are connected say nothing: they are dialled anew, and may tell why. */
+    /** Reconnects to peers that are connected but silent. The new handshake may reveal the cause. */
     public void dialAnew(Set<Integer> silent) {
         for (int node : silent) {
             String address = dialled.get(node);
@@ -137,35 +138,35 @@ public final class AddressBook {
         members = Collections.unmodifiableMap(now);
     }
 
-    /** {@return all that are known, ascending by node} */
+    /** {@return all known contacts, ascending by node} */
     public List<Contact> contacts() {
         return List.copyOf(contacts.values());
     }
 
-    /** {@return where the members can be reached, by their ids; those of whom nobody has said it are missing. Any thread} */
+    /** {@return the known member addresses, by node id} Any thread. */
     public Map<Integer, String> members() {
         return members;
     }
 
-    /** {@return how much a node wants to lead, as far as it has said} */
+    /** {@return the leader priority that a node announced; 0 if unknown} */
     public int priority(int node) {
         Contact contact = contacts.get(node);
         return contact == null ? 0 : contact.priority();
     }
 
-    /** {@return in which zone a node is, as far as it has said; empty if not} */
+    /** {@return the zone that a node announced; empty if unknown} */
     public String zone(int node) {
         Contact contact = contacts.get(node);
         return contact == null ? "" : contact.zone();
     }
 
-    /** {@return what a node has beside the log, as far as it has said} */
+    /** {@return the kind that a node announced} */
     public Contact.Kind kind(int node) {
         Contact contact = contacts.get(node);
         return contact == null ? Contact.Kind.UNKNOWN : contact.kind();
     }
 
-    /** Adds what several say. */
+    /** Records several reported addresses. */
     public void learnAll(Collection<Contact> said) {
         said.forEach(this::learn);
     }

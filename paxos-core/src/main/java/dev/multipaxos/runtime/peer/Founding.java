@@ -24,20 +24,18 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 
 /**
- * What the cluster was founded with, by the storage, and what this start says. Two that mean the same may be written
- * differently; which cluster it is the storage's record decides, byte by byte.
- *
- * @param record what the storage was founded with; what this start says if it is new
- * @param encoded the same, as the storage has it
- * @param told what this start says
- * @param asWritten the same, in its own words
+ * The stored bootstrap configuration, together with the one configured for this start. Equivalent configurations may be
+ * spelled differently. The exact bytes of the stored record determine the cluster's identity.
+ * @param record the stored configuration, or the configured one if the storage is new
+ * @param encoded the stored encoding of {@code record}
+ * @param told the configuration of this start
+ * @param asWritten the configuration of this start, with addresses exactly as they were given
  */
 public record Founding(FoundingRecord record, Bytes encoded, FoundingRecord told, FoundingRecord asWritten) {
 
     /**
-     * Asks the storage, which is not opened yet.
-     *
-     * @throws StorageException if it cannot be read
+     * Reads the bootstrap configuration from the storage, which is not open yet.
+     * @throws StorageException if the storage cannot be read
      */
     public static Founding of(NodeSettings<?, ?> settings) throws StorageException {
         Joining joining = settings.joining();
@@ -49,7 +47,7 @@ public record Founding(FoundingRecord record, Bytes encoded, FoundingRecord told
         FoundingRecord asWritten = told(settings);
         Bytes stored = settings.storage().foundingRecord();
         if (stored == null) {
-            return of(asWritten); // it compares for itself, and earlier versions founded with what was written
+            return of(asWritten); // this storage compares records itself; earlier versions stored addresses as given
         }
         FoundingRecord told = withAddresses(asWritten, Address::plain);
         if (stored.length() == 0) {
@@ -58,7 +56,7 @@ public record Founding(FoundingRecord record, Bytes encoded, FoundingRecord told
         try {
             FoundingRecord record = FoundingRecordCodec.decode(stored);
             checkKind(settings, record);
-            asWritten = asWritten.withOrigin(record.origin()); // of which a start says nothing
+            asWritten = asWritten.withOrigin(record.origin()); // the origin is not configured at startup
             told = told.withOrigin(record.origin());
             return new Founding(record, stored, record.equals(asWritten) ? record : told, asWritten);
         } catch (WireException e) {
@@ -71,7 +69,7 @@ public record Founding(FoundingRecord record, Bytes encoded, FoundingRecord told
         }
     }
 
-    /** Neither a host nor a single node starts on the storage of the other. */
+    /** Prevents a host from starting on a single node's storage, and vice versa. */
     private static void checkKind(NodeSettings<?, ?> settings, FoundingRecord stored) throws StorageException {
         boolean isHosts = stored.group() == FoundingRecord.CATALOG;
         if (isHosts != (settings.group() == FoundingRecord.CATALOG)) {
@@ -84,7 +82,7 @@ public record Founding(FoundingRecord record, Bytes encoded, FoundingRecord told
         }
     }
 
-    /** Whoever joins has founded nothing, and has no opinion on it. */
+    /** A joining node has no bootstrap configuration of its own, so it adopts the cluster's. */
     private static Founding found(Bytes encoded) {
         try {
             FoundingRecord record = FoundingRecordCodec.decode(encoded);
@@ -102,14 +100,7 @@ public record Founding(FoundingRecord record, Bytes encoded, FoundingRecord told
         return record(settings.group(), settings.membership(), settings.limits());
     }
 
-    /**
-     * Says what a cluster is founded with.
-     *
-     * @param group its group
-     * @param membership the founders
-     * @param limits the bounds
-     * @return that, with the addresses as they were given
-     */
+    /** Builds a founding record from the initial members and limits, keeping the addresses as they were given. */
     public static FoundingRecord record(int group, Membership membership, Limits limits) {
         int count = membership.zones().isEmpty()
                 ? membership.members().size()
@@ -132,11 +123,8 @@ public record Founding(FoundingRecord record, Bytes encoded, FoundingRecord told
     }
 
     /**
-     * Says what a node can read in a cluster.
-     *
-     * @param settings what it was told
-     * @param founded what the cluster was founded with
-     * @return the numbers that are above those
+     * Computes the feature levels that a node supports. Size limits are included only if they exceed those of the
+     * founding record.
      */
     public static Levels levels(NodeSettings<?, ?> settings, FoundingRecord founded) {
         Limits limits = settings.limits();
@@ -148,14 +136,14 @@ public record Founding(FoundingRecord record, Bytes encoded, FoundingRecord told
     }
 
     /**
-     * {@return whether this start says what the storage has, but for larger limits: the cluster goes on with those when all members
-     * have them}
+     * {@return whether the configured record matches the stored one except for larger limits} The cluster adopts those
+     * limits once all members have them.
      */
     public boolean raisesLimits() {
         return hasNoLess(record, told) && meansTold(withLimitsOf(record, told));
     }
 
-    /** {@return whether another founding record means the same as one, but for larger limits} */
+    /** {@return whether {@code other} is equivalent to {@code one} except for larger limits} */
     static boolean raisesLimits(FoundingRecord one, FoundingRecord other) {
         return hasNoLess(one, other) && meanTheSame(one, withLimitsOf(one, other));
     }
@@ -168,20 +156,20 @@ public record Founding(FoundingRecord record, Bytes encoded, FoundingRecord told
         return other.withLimits(one.valueBytesMax(), one.frameBytesMax());
     }
 
-    /** {@return the same founders at the same places, in other words} */
+    /** {@return a copy of the record with each address rewritten by the function} */
     public static FoundingRecord withAddresses(FoundingRecord record, UnaryOperator<String> written) {
         return record.withMembers(record.members().stream()
                 .map(founder -> new Founder(founder.node(), written.apply(founder.address()), founder.zone()))
                 .toList());
     }
 
-    /** {@return whether the storage has what this start says, perhaps in other words} */
+    /** {@return whether the stored and configured records are equivalent} */
     public boolean meansTold() {
         return meansTold(told);
     }
 
     private boolean meansTold(FoundingRecord said) {
-        boolean alone = record.members().size() == 1; // whom nobody dials
+        boolean alone = record.members().size() == 1; // no node connects to a single member
         return alone ? meanTheSame(record, said, address -> "") : meanTheSame(record, said);
     }
 
@@ -195,11 +183,11 @@ public record Founding(FoundingRecord record, Bytes encoded, FoundingRecord told
     }
 
     /**
-     * Says what a storage that has never voted is founded with after all. Earlier versions have taken the words as they
-     * were: who has met others under them finds these again in the same words, for they may have voted and stay.
-     *
-     * @param met whom it has met, as members of which clusters
-     * @return what this start says; this if that is no correction
+     * Chooses the corrected founding record for a storage that has never voted. Earlier versions stored addresses as
+     * given. If this node has met peers under that spelling, it keeps the spelling, because those peers may have voted
+     * and cannot change theirs.
+     * @param met the peers that this storage has met, with their clusters
+     * @return the configuration of this start; this object if no correction is needed
      */
     public Founding corrected(Collection<Pinned> met) {
         Founding written = of(asWritten);
@@ -208,17 +196,17 @@ public record Founding(FoundingRecord record, Bytes encoded, FoundingRecord told
         return wanted.record.equals(record) ? this : wanted;
     }
 
-    /** {@return which cluster it is} */
+    /** {@return the cluster id} */
     public long cluster() {
         return FoundingRecordCodec.clusterId(encoded);
     }
 
-    /** {@return what differs between the storage and this start} */
+    /** {@return the differences between the stored and configured records} */
     String correction() {
         return differences(record, "at the founding", told, "now");
     }
 
-    /** {@return why the storage, which has voted, cannot be used with what this start says} */
+    /** {@return the exception for a storage that has voted and does not match the configured record} */
     public StorageException refusal(int node) {
         return new StorageException(
                 StorageException.Code.FOREIGN,
@@ -230,12 +218,9 @@ public record Founding(FoundingRecord record, Bytes encoded, FoundingRecord told
     }
 
     /**
-     * Names all that two founding records differ in, as the settings are called, with both values.
-     *
-     * @param one one of them
-     * @param atOne where that holds
-     * @param other the other
-     * @param atOther where that holds
+     * Lists every setting in which two founding records differ, with both values.
+     * @param atOne the label for the values of {@code one}
+     * @param atOther the label for the values of {@code other}
      * @return for instance {@code Limits.alpha 512 at node 2, 1024 at node 1}
      */
     public static String differences(FoundingRecord one, String atOne, FoundingRecord other, String atOther) {
@@ -252,7 +237,7 @@ public record Founding(FoundingRecord record, Bytes encoded, FoundingRecord told
         differ.compare("quorums", quorums(one), quorums(other));
         differ.compare("the past", past(one), past(other));
         compareMembers(addresses(one, Address::plain), addresses(other, Address::plain), differ);
-        if (found.isEmpty()) { // they mean the same, and were written down by versions that took the words as they were
+        if (found.isEmpty()) { // equivalent, but stored by versions that did not normalize addresses
             compareMembers(
                     addresses(one, UnaryOperator.identity()), addresses(other, UnaryOperator.identity()), differ);
         }

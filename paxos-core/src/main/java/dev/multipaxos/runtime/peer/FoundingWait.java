@@ -14,12 +14,12 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * Keeps a storage that was just formatted from voting, promising and campaigning, until more than half of the <i>other</i>
- * founders have it on their disks as this node's first ({@code docs/internals/protocol.md} §8, Identity). Of two storages of one node at most
- * one gets that far, so a disk that was wiped, or a twin, cannot vote a second time where the first has voted.
- *
- * <p>It stands in front of the core, which is not asked before. That it is over is a record, so it is waited for once in the life
- * of a storage. Owned by the event loop.
+ * Keeps a newly formatted storage from voting, promising and campaigning until a majority of the <i>other</i> initial
+ * members have durably recorded it as this node's first storage ({@code docs/internals/protocol.md} §8, Identity). At
+ * most one storage per node can pass this barrier, so a wiped disk or a duplicate process cannot vote again where the
+ * first storage has voted.
+ * <p>The protocol core is not invoked until the wait ends. The end is recorded in the journal, so each storage waits
+ * only once. Owned by the event loop.
  */
 public final class FoundingWait {
     private static final Logger LOG = NodeLog.of(FoundingWait.class);
@@ -30,24 +30,21 @@ public final class FoundingWait {
     private final IntConsumer asks;
     private final long askNanos;
     private final int needed;
-    private final TreeSet<Integer> silent = new TreeSet<>(); // founders who have not said that they know this storage
-    private int agreed; // founders who have
+    private final TreeSet<Integer> silent = new TreeSet<>(); // initial members that have not confirmed this storage
+    private int agreed; // initial members that have confirmed it
 
     private boolean over;
-    private boolean enough; // agreed; the record of it may not be durable yet
+    private boolean enough; // enough have confirmed; the record may not be durable yet
     private volatile List<Integer> awaited;
     private long askedNanos;
     private long saidNanos;
     private long sayNanos = SAY_NANOS;
 
     /**
-     * Begins.
-     *
-     * @param identity who the node is
-     * @param asks asks a founder whether this storage is on its disk
-     * @param confirmed whether the journal says that it is over
-     * @param askNanos how often a founder that says nothing is asked
-     * @param nowNanos the time
+     * Starts the wait.
+     * @param asks asks an initial member whether it has durably recorded this storage
+     * @param confirmed whether the journal records that the wait has ended
+     * @param askNanos the retry interval for members that have not responded
      */
     public FoundingWait(NodeIdentity identity, IntConsumer asks, boolean confirmed, long askNanos, long nowNanos) {
         this.identity = identity;
@@ -59,12 +56,16 @@ public final class FoundingWait {
                 .map(founder -> founder.node())
                 .filter(node -> node != identity.node())
                 .forEach(silent::add);
-        this.needed = identity.isFounder(identity.node()) ? needed(silent.size()) : 0; // the log vouches for others
+        // the log identifies later members
+        this.needed = identity.isFounder(identity.node()) ? needed(silent.size()) : 0;
         this.over = confirmed || needed == 0;
         this.awaited = over ? List.of() : List.copyOf(silent);
     }
 
-    /** More than half, so that two storages of one node cannot both have them; who founds alone has nobody to ask. */
+    /**
+     * Requires a majority, so that two storages of one node cannot both reach it. A single initial member needs no
+     * confirmation.
+     */
     private static int needed(int others) {
         return others == 0 ? 0 : others / 2 + 1;
     }
@@ -74,12 +75,14 @@ public final class FoundingWait {
         return over;
     }
 
-    /** {@return the founders who have not said that they know this storage, ascending; none once it may vote. Any thread} */
+    /**
+     * {@return the initial members that have not confirmed this storage, ascending; empty once it may vote} Any thread.
+     */
     public List<Integer> awaited() {
         return awaited;
     }
 
-    /** Asks those who have said nothing, now and then. */
+    /** Periodically asks the members that have not responded. */
     public void ask(long nowNanos) {
         if (over || enough) {
             return;
@@ -101,7 +104,9 @@ public final class FoundingWait {
         }
     }
 
-    /** {@return whether a founder's word completes the number: then {@link #record} must be written} */
+    /**
+     * Counts a confirmation. Returns true if it completes the majority, in which case {@link #record} must be written.
+     */
     public boolean agrees(int from, Edge.PinReply reply) {
         if (over || enough || reply.storageId() != identity.storageId() || !silent.remove(from)) {
             return false;
@@ -113,22 +118,22 @@ public final class FoundingWait {
     }
 
     /**
-     * Judges a peer's word that this storage is never let in. An old copy has been seen to be one, and of another storage the word
-     * of one founder is enough before this one was confirmed. Afterwards it is not: then more than half of the others know this
-     * storage as the first, and who says otherwise met a twin, and is alone with it. Of who is no founder nobody says it but by the log.
-     *
-     * @param refusal what the peer says, about this very storage
-     * @return what stops the node; null if nothing does
+     * Decides whether a peer's permanent refusal of this storage stops the node. A report of a stale copy always does,
+     * because the peer has observed it. A report of a different storage from one initial member does so only before
+     * this storage is confirmed. Afterwards a majority knows this storage as the first, so the refusing peer must have
+     * met a duplicate. For a node that is not an initial member, such a report is always based on the log.
+     * @param refusal the peer's refusal, which refers to this storage
+     * @return the exception that stops the node; null if the node continues
      */
     @Nullable
     public StorageRefused judge(Hello.Refusal refusal) {
         Cause cause = refusal.exclusion() == null
                 ? Cause.ANOTHER_STORAGE
                 : refusal.exclusion().cause();
-        if (cause == Cause.REMOVED) { // which nobody says who has not read it in the log
+        if (cause == Cause.REMOVED) { // peers report this only after reading it in the log
             return removed(identity.node(), " The other member said: " + fact(refusal));
         }
-        if (cause == Cause.ANOTHER_STORAGE && !identity.isFounder(identity.node())) { // so the log names that one
+        if (cause == Cause.ANOTHER_STORAGE && !identity.isFounder(identity.node())) { // the log names the other storage
             return new StorageRefused(
                     Reason.LOST_MEMORY,
                     "node id " + identity.node()
@@ -157,7 +162,7 @@ public final class FoundingWait {
                                 + " and start them again. The other member said: " + fact(refusal));
     }
 
-    /** {@return what stops a node that is no member any more, and never will be} */
+    /** {@return the exception that stops a node that was permanently removed} */
     public static StorageRefused removed(int node, String said) {
         return new StorageRefused(
                 Reason.REMOVED,
@@ -167,17 +172,17 @@ public final class FoundingWait {
                         + " new node id, by join(…), and add that." + said);
     }
 
-    /** {@return what a refusal says before its advice, which is the same as here} */
+    /** {@return the first sentence of a refusal, without its advice, which would duplicate the advice given here} */
     private static String fact(Hello.Refusal refusal) {
         return refusal.reason().split("\\. ", 2)[0];
     }
 
-    /** {@return what makes it last} */
+    /** {@return the journal record that ends the wait} */
     public Confirmed record() {
         return new Confirmed(identity.storageId());
     }
 
-    /** The record is durable. */
+    /** Ends the wait once the record is durable. */
     public void confirmed() {
         over = true;
         awaited = List.of();

@@ -25,10 +25,11 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Judges who may talk to this node, and what they send. A peer is <i>pinned</i> to the storage with which it came first: until
- * that is durable here nothing of what it says counts, and with another storage, or an old copy of that one, it is refused for
- * ever, because a node that lost its memory must not vote as if it had it. Who cannot read what is in the log, or will be, stays out until it
- * can. Thread-safe.
+ * Decides which peers may connect to this node, and validates their frames. A peer is <i>pinned</i> to the storage with
+ * which it first connects, and its messages are ignored until that pin is durable. A peer that returns with a different
+ * storage, or a stale copy of the pinned one, is refused permanently, because a node that lost its durable state must
+ * not vote as if it still had it. A peer that lacks the feature levels that the log requires, or is about to require,
+ * is refused until it supports them. Thread-safe.
  */
 public final class Handshake {
 
@@ -36,10 +37,10 @@ public final class Handshake {
     private final LongSupplier instanceId;
     private final Map<Integer, KnownStorage> storages = new ConcurrentHashMap<>();
     private volatile Register members;
-    private boolean borrows; // the loop's: another node of this host judges storages, and writes them down
-    private boolean contactRecorded; // the loop's: the journal shows that a peer was met since the restart point
-    private volatile Levels required = Levels.NONE; // changed under this lock, as is what follows
-    private volatile Set<Integer> lagging = Set.of(); // the peers that can read less
+    private boolean borrows; // loop only: another node on this host verifies and records peer storages
+    private boolean contactRecorded; // loop only: the journal records a peer contact since the restart point
+    private volatile Levels required = Levels.NONE; // this and the next field are written under this object's lock
+    private volatile Set<Integer> lagging = Set.of(); // peers below the required levels
 
     /** For a node whose members never change. */
     public Handshake(NodeIdentity identity) {
@@ -52,10 +53,8 @@ public final class Handshake {
     }
 
     /**
-     * Begins.
-     *
-     * @param identity who this node is
-     * @param members what the log says of the members
+     * Creates the handshake logic of a node.
+     * @param members the membership according to the log
      * @param instanceId supplies the current {@link InstanceId}, on any thread
      */
     public Handshake(NodeIdentity identity, Register members, LongSupplier instanceId) {
@@ -65,15 +64,18 @@ public final class Handshake {
         this.members = members;
     }
 
-    /** The log says something new of the members. Who was removed is still heard where it is connected, so that it can learn it. */
+    /**
+     * Handles a membership change. A removed member that is still connected is not cut off, so that it can learn of its
+     * removal.
+     */
     public synchronized void follow(Register now) {
         members = now;
         noteLagging();
     }
 
     /**
-     * A peer's storage is on this node's disk; as a member of another cluster, before this storage was founded anew, it
-     * says nothing here.
+     * Records that a peer's pin is durable. Ignores pins from another cluster, made before this storage was
+     * bootstrapped again.
      */
     public void pinned(Pinned peer) {
         if (peer.cluster() == 0 || peer.cluster() == identity.cluster()) {
@@ -82,8 +84,9 @@ public final class Handshake {
     }
 
     /**
-     * What is known of a node's storage. A founder has the one with which it came first, until the log names it. Of others the log alone says
-     * which one counts: whoever met a twin first must not refuse the right one.
+     * Returns what is known of a node's storage. An initial member is pinned to its first storage until the log names
+     * one. For other nodes only the log decides, so that meeting a duplicate first does not cause the legitimate
+     * storage to be refused.
      */
     private KnownStorage known(int node, long storageId) {
         boolean pinned = identity.isFounder(node) && members.storage(node) == 0;
@@ -95,11 +98,10 @@ public final class Handshake {
     }
 
     /**
-     * Knows a peer from now on as another node of this host knows the peer's host.
-     *
+     * Reuses, for a peer, the storage information that another node on this host has about the peer's host.
      * @param node the peer
-     * @param judge has let that host in
-     * @param host the id of that host
+     * @param judge the handshake that admitted the peer's host
+     * @param host the id of the peer's host
      */
     public void borrow(int node, Handshake judge, int host) {
         borrows = true;
@@ -114,10 +116,8 @@ public final class Handshake {
     }
 
     /**
-     * Tells what is worth writing down of a peer that was let in. It must be written, as it is not told again.
-     *
-     * @param node the peer
-     * @return a record; null if the disk knows enough
+     * Returns the record to persist for an admitted peer. The caller must write it, because it is returned only once.
+     * @return the record; null if the persisted one is recent enough
      */
     @Nullable
     public Pinned news(int node) {
@@ -139,24 +139,21 @@ public final class Handshake {
     }
 
     /**
-     * Greets.
-     *
-     * @param node whom; 0 if that is not known yet
-     * @param position how far this node's journal is on the disk
-     * @return the greeting
+     * Builds this node's handshake message.
+     * @param node the receiver; 0 if not known yet
+     * @param position this node's durable journal position
      */
     Hello.Member hello(int node, long position) {
         return identity.hello(node, position, members.firstChange(), instanceId());
     }
 
     /**
-     * Judges a greeting; a member that is seen for the first time is remembered by its storage. What a refusal that is final says is
-     * for its receiver to draw conclusions from: {@link #exclusion}.
-     *
-     * @param dialled the node that was dialled, or 0
-     * @param remote where it comes from
-     * @param bytes the greeting
-     * @return whether it may stay
+     * Validates a handshake message, and pins the storage of a member that connects for the first time. The receiver of
+     * a permanent refusal interprets it with {@link #exclusion}.
+     * @param dialled the node that this node connected to, or 0 for an inbound connection
+     * @param remote the remote address
+     * @param bytes the handshake message
+     * @return whether the connection is accepted
      */
     Verdict judge(int dialled, String remote, Bytes bytes) {
         Hello hello;
@@ -183,8 +180,8 @@ public final class Handshake {
     }
 
     /**
-     * Whether a member comes with an empty storage that was just formatted with the limits of today, which are larger than those of the
-     * founding: it belongs to no other cluster, but has lost its memory.
+     * Checks whether a member has a newly formatted storage whose founding record differs only in having today's larger
+     * limits. Such a member has lost its storage and does not belong to another cluster.
      */
     private boolean isFoundedAgain(Hello.Member member) {
         KnownStorage known = storages.get(member.from());
@@ -246,7 +243,7 @@ public final class Handshake {
         }
         known.canRead(member.bootCount(), member.levels(), member.instanceId());
         noteLagging();
-        return member.levels().covers(required) // read behind what was noted, as mayRequire reads that behind this
+        return member.levels().covers(required) // read after noteLagging; mayRequire uses the opposite order
                 ? Verdict.peer(member.from())
                 : refused(remote, "node " + member.from() + " " + AgreedLevels.lack(member.levels(), required));
     }
@@ -261,7 +258,10 @@ public final class Handshake {
                         .collect(Collectors.toUnmodifiableSet());
     }
 
-    /** {@return what a peer can read, as it said last; nothing special if it was not heard in this life} */
+    /**
+     * {@return the levels that a peer last announced; {@link Levels#NONE} if it has not connected since this node
+     * started}
+     */
     public Levels levels(int node) {
         KnownStorage storage = storages.get(node);
         return storage == null ? Levels.NONE : storage.levels();
@@ -278,7 +278,10 @@ public final class Handshake {
                 && (storage.instanceId() != InstanceId.UNKNOWN || instanceId() == InstanceId.UNKNOWN);
     }
 
-    /** {@return whether a peer that was let in before cannot read what is in the log now: nothing is said to it, or heard} */
+    /**
+     * {@return whether an admitted peer lacks the levels that the log now requires} No messages are exchanged with such
+     * a peer.
+     */
     public boolean isLagging(int node) {
         return lagging.contains(node);
     }
@@ -288,17 +291,16 @@ public final class Handshake {
         return isLagging(node) ? "node " + node + " " + AgreedLevels.lack(levels(node), required) : "";
     }
 
-    /** From now on a peer must be able to read this. */
+    /** Raises the levels that peers must support. */
     public synchronized void require(Levels levels) {
         required = required.raisedTo(levels);
         noteLagging();
     }
 
     /**
-     * From now on a peer must be able to read this, unless a member has come back meanwhile that cannot. Who is none, and may never be one,
-     * holds up nobody.
-     *
-     * @return false if one has; nothing has changed then
+     * Raises the levels that peers must support, unless a member has since reconnected without them. Non-members, which
+     * may never become members, do not block the change.
+     * @return false if a member lacks the levels, in which case nothing changes
      */
     public synchronized boolean mayRequire(Levels levels) {
         Levels before = required;
@@ -311,7 +313,7 @@ public final class Handshake {
         return true;
     }
 
-    /** Refuses for ever, and lets the other side know so that it can stop. */
+    /** Refuses a member permanently, and notifies it so that it can stop. */
     private Verdict excluded(String remote, String problem, Cause cause, Hello.Member member) {
         Verdict verdict = refused(remote, problem);
         Hello.Exclusion exclusion =
@@ -321,10 +323,9 @@ public final class Handshake {
     }
 
     /**
-     * Tells whether a greeting says that this very storage, in this life, is never let in.
-     *
-     * @param bytes the greeting; anything at all may be in it
-     * @return the refusal; null if it is none, or none of that kind, or meant for another
+     * Checks whether a handshake message permanently refuses this storage at its current boot count.
+     * @param bytes the untrusted handshake message
+     * @return the refusal; null if the message is not a permanent refusal, or refers to another node, storage or run
      */
     Hello.@Nullable Refusal exclusion(Bytes bytes) {
         try {
@@ -339,7 +340,7 @@ public final class Handshake {
                         : null;
             }
         } catch (WireException e) {
-            return null; // judge has said so
+            return null; // judge has already reported the error
         }
         return null;
     }
@@ -411,7 +412,7 @@ public final class Handshake {
         return "it asks for group " + group + ", this node serves group " + identity.group();
     }
 
-    /** Says it so that it is true on both sides, for it is logged on both. */
+    /** Describes a founding record mismatch in words that are true for both nodes, because both log it. */
     private String foundedOtherwise(Hello.Member member) {
         FoundingRecord theirs;
         try {
@@ -444,11 +445,9 @@ public final class Handshake {
     }
 
     /**
-     * Checks what a frame says of itself, and remembers how far its sender's storage is.
-     *
-     * @param node the node that its connection belongs to
-     * @param envelope the frame's envelope
-     * @return null if it counts; else why not
+     * Validates a frame's envelope, and records the sender's journal position.
+     * @param node the node that the connection belongs to
+     * @return null if the frame is accepted, otherwise the reason for rejecting it
      */
     @Nullable
     public String problem(int node, Envelope envelope) {

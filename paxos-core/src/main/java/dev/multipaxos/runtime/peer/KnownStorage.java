@@ -6,13 +6,16 @@ import dev.multipaxos.wire.RestartPoint;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What is known of a peer's storage: that it is the peer's, and how far it has come. Its boot count rises with every life and its
- * durable position never falls, so a storage that begins a life below what was seen of it has lost something that its node has
- * answered for. Thread-safe.
+ * The identity and observed progress of a peer's storage. The boot count rises with every run and the durable position
+ * never decreases. A storage that starts a run below the observed values has therefore lost data that its node
+ * acknowledged. Thread-safe.
  */
 final class KnownStorage {
 
-    /** What a peer has written since this was last noted down, in bytes, is forgotten if this node restarts. */
+    /**
+     * The number of bytes that a peer writes before its position is persisted again. Progress since the last record is
+     * forgotten if this node restarts.
+     */
     static final long NOTED_EVERY_BYTES = 1 << 20;
 
     private final long cluster;
@@ -20,15 +23,15 @@ final class KnownStorage {
     private final long storageId;
 
     // guarded by this
-    private boolean durable; // this node's disk knows the storage
-    private long bootCount; // the latest life that was seen
-    private long lifeId; // of that life; 0 if it is not known
-    private long restartToken; // of the restart point in that life; 0 if it is not known
-    private Levels levels = Levels.NONE; // what its node can read in that life, as it said last
-    private long instanceId; // from the last handshake in that life
-    private long position; // the highest that was seen, in whatever life
-    private long positionBefore; // the highest that was seen before the latest life: what it cannot have begun below
-    private boolean noted; // somebody was told to write it down
+    private boolean durable; // the pin is on this node's disk
+    private long bootCount; // the latest run observed
+    private long lifeId; // of that run; 0 if unknown
+    private long restartToken; // of the restart point in that run; 0 if unknown
+    private Levels levels = Levels.NONE; // last announced in that run
+    private long instanceId; // from the last handshake in that run
+    private long position; // the highest observed in any run
+    private long positionBefore; // the highest observed before the latest run, which cannot have started below it
+    private boolean noted; // a record was handed out for writing
     private long notedBootCount;
     private long notedPosition;
 
@@ -46,7 +49,7 @@ final class KnownStorage {
         return durable;
     }
 
-    /** It is on this node's disk. */
+    /** Records that a pin is durable on this node's disk. */
     synchronized void noted(Pinned pinned) {
         durable = true;
         noted = true;
@@ -60,14 +63,14 @@ final class KnownStorage {
     }
 
     /**
-     * A life of it says how it stands. What is compared is a life with earlier ones: within one there are several connections, and
-     * a greeting may be older than what was seen meanwhile.
-     *
-     * @param life which
-     * @param id another number in every life, or 0: two lives that are counted alike are those of a storage and a copy
-     * @param at its durable position
-     * @param point its restart point; null if it runs an earlier version
-     * @return null if that can be; else what this node has seen of it
+     * Checks the state announced in a handshake against earlier runs of the storage. Positions within one run are not
+     * compared, because a run has several connections and a handshake may be older than frames seen since.
+     * @param life the boot count
+     * @param id a number unique to the run, or 0; two runs with equal boot counts and different ids reveal a copied
+     *     storage
+     * @param at the durable position
+     * @param point the restart point; null if the peer runs an earlier version
+     * @return null if the state is plausible, otherwise the observation that contradicts it
      */
     synchronized @Nullable String problem(long life, long id, long at, @Nullable RestartPoint point) {
         if (life < bootCount) {
@@ -97,7 +100,7 @@ final class KnownStorage {
         return null;
     }
 
-    /** A new restart point is set by a later start than any that was seen here, so it cannot lie before one of them. */
+    /** A new restart point is set by a start after every run observed here, so it cannot precede any of them. */
     private @Nullable String problem(RestartPoint point) {
         if (point.token() == restartToken) {
             return null;
@@ -113,15 +116,18 @@ final class KnownStorage {
                 : null;
     }
 
-    /** Its node says what it can read, in a life in which {@link #problem} found no fault. */
+    /** Records the levels and instance id announced in a run that passed {@link #problem}. */
     synchronized void canRead(long life, Levels said, long itsInstanceId) {
-        if (life == bootCount) { // else it has begun another meanwhile
+        if (life == bootCount) { // otherwise the peer has restarted since
             levels = said;
             instanceId = itsInstanceId;
         }
     }
 
-    /** {@return what its node can read, as it said last; nothing special if it has said nothing in this node's life} */
+    /**
+     * {@return the levels that the peer last announced; {@link Levels#NONE} if it has not connected since this node
+     * started}
+     */
     synchronized Levels levels() {
         return levels;
     }
@@ -131,12 +137,12 @@ final class KnownStorage {
         return instanceId;
     }
 
-    /** A frame of it says how far it is. */
+    /** Records the journal position from a frame. */
     synchronized void seen(long at) {
         position = Math.max(position, at);
     }
 
-    /** {@return what should be written down now; null if that is not worth a record} */
+    /** {@return the record to persist now; null if too little has changed} */
     synchronized @Nullable Pinned news() {
         if (noted && bootCount == notedBootCount && position - notedPosition < NOTED_EVERY_BYTES) {
             return null;

@@ -11,18 +11,17 @@ import dev.multipaxos.wire.RestartPoint;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who a node is, in one life of its storage.
- *
- * @param node its id
- * @param cluster the cluster, derived from the founding record
- * @param founding what the cluster was founded with
- * @param foundingBytes the same, encoded
- * @param storageId its storage
- * @param bootCount how often that was opened
- * @param lifeId another number in every life
- * @param levels what it can read
- * @param contact where others reach it, and what it is; without an address if that is where the founding record says
- * @param restartPoint by which peers judge whether the storage is an old copy; null if they have only the boot count
+ * The identity of a node during one run.
+ * @param node the node's id
+ * @param cluster the cluster id, derived from the founding record
+ * @param founding the bootstrap configuration
+ * @param foundingBytes the encoded bootstrap configuration
+ * @param storageId the id of the node's storage
+ * @param bootCount how many times the storage was opened
+ * @param lifeId a number unique to this run
+ * @param levels the feature levels that the node supports
+ * @param contact the node's address and attributes; the address is empty if the one in the founding record applies
+ * @param restartPoint lets peers detect a stale copy of the storage; null if they have only the boot count
  */
 public record NodeIdentity(
         int node,
@@ -51,20 +50,20 @@ public record NodeIdentity(
                 null);
     }
 
-    /** {@return the same, which can be reached there, and is that} */
+    /** {@return a copy with the given address and attributes} */
     public NodeIdentity at(String where, int priority, Contact.Kind kind, String zone) {
         Contact told = new Contact(node, where, bootCount, priority, kind, zone);
         return new NodeIdentity(
                 node, cluster, founding, foundingBytes, storageId, bootCount, lifeId, levels, told, restartPoint);
     }
 
-    /** {@return the same, which can read so much} */
+    /** {@return a copy with the given feature levels} */
     public NodeIdentity reading(Levels more) {
         return new NodeIdentity(
                 node, cluster, founding, foundingBytes, storageId, bootCount, lifeId, more, contact, restartPoint);
     }
 
-    /** {@return the same, with a restart point} */
+    /** {@return a copy with the given restart point} */
     public NodeIdentity restartedAt(RestartPoint point) {
         return new NodeIdentity(
                 node, cluster, founding, foundingBytes, storageId, bootCount, lifeId, levels, contact, point);
@@ -75,14 +74,14 @@ public record NodeIdentity(
     }
 
     /**
-     * {@return a number above all that an earlier life of this storage began with and counted up: what is asked in this life is
-     * numbered from here, so that a late answer to the life before is not taken for one to a new question}
+     * {@return the first request id of this run} It exceeds all ids of earlier runs, so a late response to an earlier
+     * run cannot be mistaken for the response to a new request.
      */
     public long firstNumber() {
         return bootCount << 40;
     }
 
-    /** {@return whether a node is one of the founders} */
+    /** {@return whether a node is an initial member} */
     public boolean isFounder(int id) {
         return founding.members().stream().anyMatch(member -> member.node() == id);
     }
@@ -113,12 +112,12 @@ public record NodeIdentity(
                 restartPoint);
     }
 
-    /** {@return the largest command where all members can read this much} */
+    /** {@return the maximum command size when all members support the given levels} */
     public int valueBytes(Levels common) {
         return Math.max(founding.valueBytesMax(), common.valueBytes());
     }
 
-    /** {@return the largest frame where all members can read this much} */
+    /** {@return the maximum frame size when all members support the given levels} */
     public int frameBytes(Levels common) {
         return Math.max(founding.frameBytesMax(), common.frameBytes());
     }

@@ -13,7 +13,7 @@ import dev.multipaxos.wire.Envelope;
 import dev.multipaxos.wire.PeerCodec;
 import java.util.function.IntPredicate;
 
-/** Stamps and sends frames; pushes once however much was said. Owned by the event loop. */
+/** Adds envelopes to frames and sends them, with one flush for any number of frames. Owned by the event loop. */
 public final class Outbox implements Driver.Network {
 
     private final Transport transport;
@@ -24,12 +24,9 @@ public final class Outbox implements Driver.Network {
     private boolean said;
 
     /**
-     * Begins.
-     *
-     * @param transport sends
-     * @param identity who says it
-     * @param storage whose position each frame tells
-     * @param isLagging of a peer: whether nothing must be said to it, since it could not read all
+     * Creates an outbox.
+     * @param storage provides the journal position for each envelope
+     * @param isLagging tests whether a peer lacks the required feature levels, in which case nothing is sent to it
      */
     public Outbox(Transport transport, NodeIdentity identity, JournalWriter storage, IntPredicate isLagging) {
         this.isLagging = isLagging;
@@ -41,7 +38,8 @@ public final class Outbox implements Driver.Network {
     @Override
     public void send(int to, Message message) {
         boolean inVain =
-                message instanceof Message.CatchUpRequest && storage.space().isFull(); // it takes no answer
+                // the response could not be stored
+                message instanceof Message.CatchUpRequest && storage.space().isFull();
         if (inVain || isLagging.test(to)) {
             return;
         }
@@ -49,7 +47,7 @@ public final class Outbox implements Driver.Network {
         OutOfLine.run(() -> transport.send(to, PeerCodec.head(envelope(to), message), PeerCodec.body(message)));
     }
 
-    /** Says something about commands or reads; false if it was dropped at once. */
+    /** Sends a message outside the consensus protocol. Returns false if it was dropped immediately. */
     public boolean send(int to, Edge edge) {
         if (isLagging.test(to)) {
             return false;

@@ -4,7 +4,7 @@ import dev.multipaxos.wire.Contact;
 import dev.multipaxos.wire.Hello;
 import java.util.List;
 
-/** What the event loop hears of the network. Its thread. */
+/** Network events, handled on the event loop's thread. */
 public interface PeerEvents {
 
     /** A member has sent a frame. */
@@ -13,18 +13,18 @@ public interface PeerEvents {
     /** A client has sent a frame. */
     void onClientFrame(PeerGate.ClientFrame frame);
 
-    /** A client has gone. */
+    /** A client has disconnected. */
     void onClientClosed(long connection);
 
-    /** A member was let in: there may be something to write down about its storage, and it says where it is. */
+    /** A member completed the handshake, which includes its address. Its storage state may need to be persisted. */
     void onGreeted(PeerGate.Greeted member);
 
-    /** Somebody who was asked has said where nodes can be reached. */
+    /** A queried node has reported node addresses. */
     void onContacts(List<Contact> contacts);
 
-    /** A member will never let this storage in. */
+    /** A member has permanently refused this storage. */
     void onExcluded(Hello.Refusal refusal);
 
-    /** A member came or went. */
+    /** A member connected or disconnected. */
     void onReachable(PeerGate.Reachable peer);
 }

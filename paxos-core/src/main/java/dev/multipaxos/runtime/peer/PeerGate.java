@@ -14,7 +14,10 @@ import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 
-/** The transport's view of the node: greets, judges, and puts what arrives into the mailbox. Called by the transport's threads. */
+/**
+ * The node's receiver for the transport. Performs handshakes and puts incoming frames into the mailbox. Called on the
+ * transport's threads.
+ */
 public final class PeerGate implements Transport.Receiver {
 
     /** A frame from a node. */
@@ -33,7 +36,7 @@ public final class PeerGate implements Transport.Receiver {
         }
     }
 
-    /** A client has gone. */
+    /** A client has disconnected. */
     record ClientClosed(long connection) implements Mail<PeerEvents> {
         @Override
         public void deliverTo(PeerEvents loop) {
@@ -41,7 +44,7 @@ public final class PeerGate implements Transport.Receiver {
         }
     }
 
-    /** A peer was let in: there may be something to write down about its storage, and it says where it is. */
+    /** A peer completed the handshake, which includes its address. Its storage state may need to be persisted. */
     public record Greeted(Hello.Member hello) implements Mail<PeerEvents> {
         @Override
         public void deliverTo(PeerEvents loop) {
@@ -49,7 +52,7 @@ public final class PeerGate implements Transport.Receiver {
         }
     }
 
-    /** Somebody who was asked has said where nodes can be reached. */
+    /** A queried node has reported node addresses. */
     public record Described(List<Contact> contacts) implements Mail<PeerEvents> {
         @Override
         public void deliverTo(PeerEvents loop) {
@@ -57,7 +60,7 @@ public final class PeerGate implements Transport.Receiver {
         }
     }
 
-    /** A peer will never let this storage in. */
+    /** A peer has permanently refused this storage. */
     record Excluded(Hello.Refusal refusal) implements Mail<PeerEvents> {
         @Override
         public void deliverTo(PeerEvents loop) {
@@ -65,7 +68,7 @@ public final class PeerGate implements Transport.Receiver {
         }
     }
 
-    /** A peer came or went. */
+    /** A peer connected or disconnected. */
     public record Reachable(int node, boolean connected) implements Mail<PeerEvents> {
         @Override
         public void deliverTo(PeerEvents loop) {
@@ -94,7 +97,8 @@ public final class PeerGate implements Transport.Receiver {
     @Override
     public Transport.Verdict onHello(int dialled, String remote, Bytes hello) {
         Transport.Verdict verdict = handshake.judge(dialled, remote, hello);
-        Hello.Refusal exclusion = dialled == 0 ? null : handshake.exclusion(hello); // strangers stop no node
+        // an inbound connection must not be able to stop the node
+        Hello.Refusal exclusion = dialled == 0 ? null : handshake.exclusion(hello);
         if (exclusion != null) {
             mailbox.add(new Excluded(exclusion));
         } else if (verdict.refusal() == null && verdict.node() != 0) {
@@ -163,7 +167,7 @@ public final class PeerGate implements Transport.Receiver {
         }
     }
 
-    /** Notes whether a peer can be reached, without telling the loop. */
+    /** Records whether a peer is reachable, without notifying the loop. */
     public void reachable(int node, boolean isReached) {
         synchronized (connected) {
             if (isReached) {

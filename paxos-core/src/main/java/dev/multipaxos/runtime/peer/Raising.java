@@ -17,8 +17,8 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * Has the log say what all members can read, once this node leads, wants more than it says, and has heard from every member, in its
- * present life, that it can. Owned by the event loop.
+ * Raises the cluster's feature levels through the log. This happens once this node leads, needs higher levels than the
+ * log records, and every member has announced support for them in its current run. Owned by the event loop.
  */
 public final class Raising {
     private static final Logger LOG = NodeLog.of(Raising.class);
@@ -31,21 +31,20 @@ public final class Raising {
     private final boolean usesEvents;
     private final Handshake handshake;
     private final Supplier<Set<Integer>> connected;
-    private Levels proposed = Levels.NONE; // since this node leads
-    private boolean due = true; // it is time to look
+    private Levels proposed = Levels.NONE; // since this node became leader
+    private boolean due = true; // a check is due
     private String waitsFor = "";
     private @Nullable AgreedLevels ofHosts;
 
     /**
-     * Begins.
-     *
-     * @param identity this node, and what it can read
-     * @param batchBytes the size at which it closes a batch
-     * @param roomBytes what members put into a frame beside the largest value, at most
-     * @param agreed what the log says
+     * Creates an instance.
+     * @param identity this node and its supported levels
+     * @param batchBytes the size at which this node closes a batch
+     * @param roomBytes the maximum that members put into a frame in addition to the largest value
+     * @param agreed the levels recorded in the log
      * @param usesEvents whether the state machine needs {@link Levels#EVENTS}
-     * @param handshake what the other members said that they can read
-     * @param connected which of them can be reached
+     * @param handshake provides the levels that the other members announced
+     * @param connected supplies the reachable members
      */
     public Raising(
             NodeIdentity identity,
@@ -68,7 +67,7 @@ public final class Raising {
         this.connected = connected;
     }
 
-    /** The log says who the members are. */
+    /** Handles a membership change. */
     public void follow(Register register) {
         others = register.members().nodes().stream()
                 .filter(node -> node != identity.node())
@@ -76,7 +75,7 @@ public final class Raising {
         due = true;
     }
 
-    /** The members run on hosts, which can all read what their catalog says, and all know events. */
+    /** Declares that the members run on hosts, which all support the catalog's levels and {@link Levels#EVENTS}. */
     public void trust(AgreedLevels catalog) {
         ofHosts = catalog;
     }
@@ -85,13 +84,13 @@ public final class Raising {
         return ofHosts == null ? Levels.NONE : ofHosts.now().raisedTo(Levels.EVENTS);
     }
 
-    /** What was proposed may never be chosen. */
+    /** Forgets the proposed levels, which may never be chosen. */
     public void leaderChanged() {
         proposed = Levels.NONE;
         due = true;
     }
 
-    /** Others may have said something new. Now and then. */
+    /** Schedules a check, because peers may have announced new levels. Called periodically. */
     public void look() {
         due = true;
     }
@@ -115,7 +114,7 @@ public final class Raising {
         return Commands.encode(List.of(new Command(Command.Kind.RAISE, 0, 0, 0, raised.encode())));
     }
 
-    /** {@return to what a value in a message raises the levels; null if there is none that does} */
+    /** {@return the levels to which the values in a message raise the cluster; null if none raises them} */
     public static @Nullable Levels raisedBy(Message message) {
         if (message instanceof Message.Accept accept) {
             return raisedBy(accept.value());
@@ -131,7 +130,7 @@ public final class Raising {
         return raised;
     }
 
-    /** {@return to what votes raise the levels; null if none does} */
+    /** {@return the levels to which the votes raise the cluster; null if none raises them} */
     public static @Nullable Levels raisedBy(List<Message.Entry> votes) {
         Levels raised = null;
         for (Message.Entry vote : votes) {
@@ -140,7 +139,7 @@ public final class Raising {
         return raised;
     }
 
-    /** {@return to what a value raises the levels; null if it does not} */
+    /** {@return the levels to which a value raises the cluster; null if it does not raise them} */
     public static @Nullable Levels raisedBy(Value value) {
         if (value instanceof Value.Reconfigure change) {
             return Levels.of(change.members());
@@ -155,9 +154,9 @@ public final class Raising {
     }
 
     /**
-     * The library's own level is raised for what needs it, and never for itself. A state machine that uses events may
-     * be newer than those of members that are not updated yet, which would not know what to do with them: so its
-     * version has to be everybody's first.
+     * The library level is raised only when a feature needs it. A state machine that uses events may be newer than
+     * those of members that are not upgraded yet and could not handle events. All members must therefore reach its
+     * version first.
      */
     private Levels wanted(Levels common) {
         boolean events = usesEvents
@@ -173,7 +172,10 @@ public final class Raising {
                 && levels.frameBytes() <= known.frameBytes();
     }
 
-    /** What all can read; {@link Levels#NONE} if one of them cannot read that it was raised, or is away. */
+    /**
+     * {@return the levels that all members support; {@link Levels#NONE} if one is offline or does not support raising
+     * levels}
+     */
     private Levels common(Levels known) {
         Set<Integer> reached = connected.get();
         Levels own = identity.levels();
@@ -193,8 +195,8 @@ public final class Raising {
     }
 
     /**
-     * Where members have different limits a frame of the lowest must hold what the highest have said: their largest value, and as much
-     * again as they put into a frame before it.
+     * Checks that, when members have different limits, the smallest frame holds what the member with the highest limits
+     * may send: its largest value plus the data that precedes it in a frame.
      */
     private boolean hasRoom(Levels levels) {
         int largest = Math.max(identity.valueBytes(levels), batchBytes);
@@ -205,7 +207,7 @@ public final class Raising {
         return levels + (usesEvents && !levels.covers(Levels.EVENTS) ? ", and a library without timers" : "");
     }
 
-    /** Says whom it waits for, each time that this changes. */
+    /** Logs the members that block the upgrade, whenever they change. */
     private void say(Levels raised) {
         TreeMap<Integer, String> missing = new TreeMap<>();
         if (!raised.covers(identity.levels())) {
@@ -226,7 +228,7 @@ public final class Raising {
                     identity.levels(),
                     agreed.now()
                             .raisedTo(new Levels(
-                                    Levels.KNOWN, 0, 0, 0)), // the application's part: that is what is raised
+                                    Levels.KNOWN, 0, 0, 0)), // only the application's part is raised
                     now);
         }
         waitsFor = now;

@@ -1,8 +1,8 @@
 /**
- * Who this node is to others, whom it lets in, and what leaves it. Begin with {@link dev.multipaxos.runtime.peer.PeerGate}, then {@link
- * dev.multipaxos.runtime.peer.Handshake} and {@link dev.multipaxos.runtime.peer.KnownStorage}: whose storage may vote.
- *
- * <p>What a caller owes: a frame counts only if the handshake finds no problem with its envelope.
+ * The node's identity, the admission of peers, and outgoing frames. Start with {@link
+ * dev.multipaxos.runtime.peer.PeerGate}. {@link dev.multipaxos.runtime.peer.Handshake} and {@link
+ * dev.multipaxos.runtime.peer.KnownStorage} decide which storages may vote.
+ * <p>Callers must process a frame only if the handshake accepts its envelope.
  */
 @NullMarked
 package dev.multipaxos.runtime.peer;
