@@ -26,23 +26,23 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The one thread that owns the protocol of all groups. A turn takes the mail, gives a turn to each group that has
- * something new, and pushes for all of them together: one hand-over to the disk, one to the state machines, one flush
- * to the network.
+ * The single thread that runs the protocol for all groups of a host. Each turn drains the mailbox, gives a turn to
+ * every group with new input, and then pushes the output of all groups together: one hand-off to the disk, one to the
+ * state machines, and one network flush.
  */
 final class HostLoop implements Job, Hosting.Host {
 
     private static final Logger LOG = LoggerFactory.getLogger(HostLoop.class);
 
-    /** After so many groups the disk and the others get what there is, and beats that are due go out. */
+    /** The number of group turns after which output is pushed and any due heartbeats are sent. */
     private static final int GROUPS_AT_ONCE = 256;
 
-    /** So many groups in one turn fill the pipeline by themselves. */
+    /** The number of groups in one turn that is enough to keep the pipeline full. */
     private static final int CROWD = 16;
 
     private static final long SECOND_NANOS = 1_000_000_000;
 
-    /** A disk counts as hanging when a write has lasted so many times T, as with a single node. */
+    /** The number of election timeouts after which a write counts as hung, as for a single node. */
     private static final int HANG_ELECTIONS = 8;
 
     private final HostParts parts;
@@ -66,11 +66,11 @@ final class HostLoop implements Job, Hosting.Host {
     private long tickedNanos;
     private long beatNanos;
     private long balancedNanos;
-    private long crowdedNanos; // when a turn had many groups last
+    private long crowdedNanos; // when a turn last had at least CROWD groups
     private boolean isDiskWell = true;
     private long visitNanos; // the time between two visits of a group
     private long wokenEpoch;
-    private long diskBytes; // that wait, of all groups
+    private long diskBytes; // queued for the disk by all groups
     private long applyBytes;
     private DiskSpace.Level room = DiskSpace.Level.PLENTY;
     private boolean isRoomDisputed;
@@ -127,7 +127,7 @@ final class HostLoop implements Job, Hosting.Host {
         }
     }
 
-    /** A host that has slept for long has heard no client meanwhile, so that time does not count for sessions. */
+    /** A long pause does not count towards session expiry, because the host could not receive requests during it. */
     private void readClock() {
         long now = parts.time().nanoTime();
         long running = runningNanos + Math.min(now - nowNanos, TimeUnit.MILLISECONDS.toNanos(StampClock.NEAR_MILLIS));
@@ -174,7 +174,10 @@ final class HostLoop implements Job, Hosting.Host {
         }
     }
 
-    /** A host that was slow itself must not take the others for silent before it has read what they have sent. */
+    /**
+     * Caps the elapsed ticks, so that a host that was slow itself does not time out peers before reading their
+     * messages.
+     */
     private void tick(long due) {
         peers.pass((int) Math.min(due, parts.timing().heartbeatTicks()));
         if (wokenEpoch != peers.epoch()) {
@@ -197,7 +200,7 @@ final class HostLoop implements Job, Hosting.Host {
         afterPush.clear();
     }
 
-    // ---- mail
+    // ---- events
 
     void onBeat(int from, Beat beat) {
         peers.onBeat(from, beat, this::onClaim);
@@ -210,7 +213,7 @@ final class HostLoop implements Job, Hosting.Host {
         }
     }
 
-    /** Nothing of a host counts before the catalog's node has admitted a beat of it. */
+    /** Ignores frames from a host until the catalog's node has admitted one of its heartbeats. */
     void onFrame(int from, Envelope address, Bytes frame) {
         HostedGroup<?, ?, ?> group = groups.get(address.group());
         if (group != null && peers.get(from).said().life() != 0) {
@@ -218,14 +221,14 @@ final class HostLoop implements Job, Hosting.Host {
         }
     }
 
-    // ---- for its groups
+    // ---- services for groups
 
-    /** Gives a group a turn in the next one of the loop. Any thread. */
+    /** Schedules a group for the loop's next turn. Any thread. */
     void enqueue(HostedGroup<?, ?, ?> group) {
         rung.add(group);
     }
 
-    /** Runs something when what was said until now has been handed over. */
+    /** Runs an action after the output produced so far has been pushed. */
     void afterPush(Runnable then) {
         afterPush.add(then);
     }
@@ -234,12 +237,15 @@ final class HostLoop implements Job, Hosting.Host {
         return nowNanos - crowdedNanos < heartbeatNanos;
     }
 
-    /** A group may have seen a shortage that came and went between two beats, and must be told of its end, too. */
+    /**
+     * A group may have seen a disk shortage that began and ended between two heartbeats, and must be notified of its
+     * end.
+     */
     void onRoomSeen(DiskSpace.Level seen) {
         isRoomDisputed |= seen != room;
     }
 
-    /** {@return whether the disk has room and does not hang} */
+    /** {@return whether the disk has enough free space and is not hung} */
     boolean isDiskWell() {
         return isDiskWell;
     }
@@ -249,12 +255,12 @@ final class HostLoop implements Job, Hosting.Host {
         applyBytes += forApply;
     }
 
-    /** {@return how many bytes of executed slots a group may keep in memory for members that lag} */
+    /** {@return how many bytes of applied slots each group may keep in memory for lagging members} */
     long retainedBytesEach() {
         return parts.limits().retainedBytes() / (wheel.awake() + 1);
     }
 
-    /** State machines that are slow or hang hold up no group whose own keeps pace. */
+    /** Slow or hung state machines do not throttle a group whose own state machine keeps up. */
     @Override
     public boolean isBehind(long ownApplyBytes) {
         long most = 2 * parts.limits().inFlightBytes();
@@ -308,9 +314,11 @@ final class HostLoop implements Job, Hosting.Host {
         return waits;
     }
 
-    // ---- the end
+    // ---- shutdown
 
-    /** Ends the loop after this turn; the first cause counts, and null is none. Any thread. */
+    /**
+     * Stops the loop after this turn. Only the first call counts, and a null cause means a normal close. Any thread.
+     */
     void stop(@Nullable Throwable cause) {
         if (ending.compareAndSet(null, new Ending(parts.self(), cause)) && cause != null) {
             if (cause instanceof PaxosException.StorageRefused) {
@@ -326,7 +334,7 @@ final class HostLoop implements Job, Hosting.Host {
         parts.mailbox().poke();
     }
 
-    /** {@return why the host does not run any more; null while it does. Any thread} */
+    /** {@return why the host stopped; null while it is running} Any thread. */
     @Nullable
     Ending ending() {
         return ending.get();

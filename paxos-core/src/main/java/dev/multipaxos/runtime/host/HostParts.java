@@ -16,8 +16,8 @@ import dev.multipaxos.wire.CatalogCommand;
 import dev.multipaxos.wire.CatalogCommand.Answer;
 
 /**
- * What the parts of a host work with. {@code limits} are those of the settings, or larger ones of the hosts that it has
- * joined.
+ * The components shared within a host. {@code limits} are the configured limits, or the larger limits of the cluster
+ * that the host has joined.
  */
 record HostParts(
         HostSettings settings,

@@ -13,22 +13,21 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a host was told, checked.
- *
- * @param host its id; 0 if it joins with any
- * @param membership the founding hosts; none if it joins
- * @param joining how it comes to hosts that run; null if it is started as a founder
- * @param bind where it listens
- * @param storage its memory
- * @param transport its connections
- * @param timing its times
- * @param limits its bounds, for all groups together
- * @param retention what it keeps of the past
- * @param version which version of the application it is
- * @param types the types of groups that it knows
- * @param groupsMax how many groups it takes
- * @param listener who is told
- * @param loader by which the application's code finds its classes; null for that of whoever starts the host
+ * The validated configuration of a host.
+ * @param host the host's id; 0 if it joins with any free id
+ * @param membership the initial hosts; empty if the host joins
+ * @param joining how the host joins a running cluster; null if it starts as an initial host
+ * @param bind the listen address
+ * @param storage the durable storage
+ * @param transport the network transport
+ * @param timing the timeouts and intervals
+ * @param limits the size limits, shared by all groups
+ * @param retention the snapshot and log retention settings
+ * @param version the application version
+ * @param types the supported group types
+ * @param groupsMax the maximum number of groups
+ * @param listener receives the host's events
+ * @param loader the class loader for application code; null for that of the thread that starts the host
  */
 public record HostSettings(
         int host,
@@ -46,7 +45,10 @@ public record HostSettings(
         HostListener listener,
         @Nullable ClassLoader loader) {
 
-    /** {@return what each node keeps: the host says when it takes a snapshot, and proves that one can be restored} */
+    /**
+     * {@return the retention settings of each node} The host itself schedules snapshots and verifies that they can be
+     * restored.
+     */
     Retention nodeRetention() {
         return retention.withSnapshotEveryBytes(0).withUnprovedBytes(0);
     }

@@ -25,29 +25,23 @@ import org.slf4j.Logger;
 import org.slf4j.event.Level;
 
 /**
- * One stay of a group on this host, from the moment that the catalog names it: it waits, opens, runs, and stops. Owned
- * by the loop, but for what says otherwise.
- *
- * @param <S> the state machine
- * @param <C> commands
- * @param <R> their answers
+ * One placement of a group on this host. It is created when the catalog assigns it, and then waits, opens, runs and
+ * stops. Owned by the loop, except where stated otherwise.
+ * @param <S> the state machine type
+ * @param <C> the command type
+ * @param <R> the result type
  */
 public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Tenant, GroupStorage.Owner {
 
     private static final Logger LOG = NodeLog.of(HostedGroup.class);
 
-    /** So many bytes may wait for the state machine of a calm group without being counted. */
+    /** An apply backlog below this size is not counted for a calm group. */
     private static final int FEW_BYTES = 8 << 10;
 
-    /** One group may take this part of the room for calls. */
+    /** One group may use {@code 1 / SHARE} of the host's request budget. */
     private static final int SHARE = 4;
 
-    /**
-     * What there is once it is open.
-     *
-     * @param machine the state machine
-     * @param node runs it
-     */
+    /** The state machine of an open group, and the node that runs it. */
     public record Open<S, C, R>(S machine, HostedNode<C, R> node) {}
 
     private record Running(HostedNode<?, ?> node, NodeWork work, Vigil vigil, GroupStorage storage) {}
@@ -66,10 +60,10 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Te
     private volatile boolean isStopped;
     private volatile @Nullable Throwable failure;
     private @Nullable Runnable afterSnapshot;
-    private long diskBytes; // that wait, as the loop has counted them
+    private long diskBytes; // backlog, as last reported to the loop
     private long applyBytes;
     private boolean watchesDisk;
-    private int reported; // the number of the last move of which the catalog was told
+    private int reported; // the number of the last move reported to the catalog
 
     HostedGroup(HostLoop loop, HostedType<S, C, R> type, GroupEntry entry, Placement own) {
         this.loop = loop;
@@ -96,12 +90,12 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Te
         return entry;
     }
 
-    /** {@return its state machine and node; null until it is open, and once it has stopped} */
+    /** {@return the state machine and node; null before the group is open and after it has stopped} */
     public @Nullable Open<S, C, R> running() {
         return open;
     }
 
-    /** {@return what has stopped it; null if nothing has failed} */
+    /** {@return the failure that stopped the group; null if there is none} */
     public @Nullable Throwable failure() {
         return failure;
     }
@@ -177,7 +171,7 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Te
         });
     }
 
-    // ---- from the start to the end
+    // ---- lifecycle
 
     Wheel.Place place() {
         return place;
@@ -191,7 +185,7 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Te
         return isStopped;
     }
 
-    /** Has its state machine made and its log executed, on a thread that may run the application's code. */
+    /** Creates the state machine and replays the log, on a thread that may run application code. */
     void open() {
         GroupStorage storage = host.journal().part(own.number());
         storage.name(entry.name());
@@ -227,7 +221,7 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Te
         loop.wheel().hurry(place);
     }
 
-    /** The catalog says something new of it. */
+    /** Handles a change to the group's catalog entry. */
     void follow(GroupEntry now) {
         entry = now;
         Running run = running;
@@ -237,7 +231,7 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Te
         }
     }
 
-    /** Stops this group alone, unless the process has no memory. A member that was removed has not failed. */
+    /** Stops only this group, unless the process is out of memory. Removal from the membership is not a failure. */
     private void fail(Throwable cause) {
         if (cause instanceof OutOfMemoryError error) {
             throw error;
@@ -263,7 +257,7 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Te
         host.herald().tell(listener -> listener.groupStopped(name, cause));
     }
 
-    /** Ends every call. Nothing leaves it any more. */
+    /** Stops the group and ends all pending calls. The group sends nothing afterwards. */
     void stop(@Nullable Throwable cause) {
         Running run = running;
         isStopped = true;
@@ -293,8 +287,8 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Te
     // ---- turns
 
     /**
-     * What is for an earlier stay, or from a member of which the catalog here says nothing yet, is dropped: it is sent
-     * again.
+     * Drops frames for an earlier placement, and frames from a member that the local catalog does not list yet. The
+     * sender retries.
      */
     void onFrame(int fromHost, Envelope address, Bytes frame) {
         Running run = running;
@@ -312,7 +306,7 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Te
         }
     }
 
-    /** A host has come or gone. Those whose leader it was are seen to first. */
+    /** Handles a change in host reachability. Groups without a reachable leader are visited first. */
     void onHostsChanged() {
         int leader = view.leader();
         if (running == null) {
@@ -325,7 +319,7 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Te
         }
     }
 
-    /** Has the storage thread tell it how much room the disk has. */
+    /** Asks the storage thread to refresh the group's view of the free disk space. */
     void lookAtRoom() {
         Running run = running;
         if (run != null
@@ -336,20 +330,20 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Te
         }
     }
 
-    /** Has the member on another host lead, if this one does. */
+    /** Transfers leadership to the member on another host, if this member leads. */
     void handOver(Placement to) {
         Running run = running;
         if (run != null) {
-            // The heir must have been heard lately, which takes a heartbeat that a tick sends.
+            // The target must have responded recently, which requires a heartbeat, and heartbeats are sent on ticks.
             run.node().handle(new Input.HandOver(to.member()));
             loop.wheel().wake(place);
             visit();
         }
     }
 
-    /** Lets everything happen that has arrived for it. */
+    /** Processes all input that has arrived for the group. */
     void turn() {
-        rung.set(false); // before its mail is taken: who comes later rings again
+        rung.set(false); // before draining, so that later input schedules another turn
         Running run = running;
         if (run == null) {
             return;
@@ -394,12 +388,12 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Te
         return replica.logBytes() > loop.retainedBytesEach() && replica.isExecutedInMemory();
     }
 
-    /** A calm group gets no turn just to hear that its state machine is done. */
+    /** A calm group is not given a turn merely to learn that its state machine has finished. */
     private void afterTurn(Running run, boolean isCalm) {
         HostedNode<?, ?> node = run.node();
         node.apply().wakeLoop(!isCalm);
         if (!isCalm && node.apply().executedUpTo() >= node.replica().slotOut()) {
-            ring(); // it may have finished before it knew that it is to say so
+            ring(); // apply may have finished before the wake-up was requested
         }
         run.vigil().claim(false);
         run.work().afterTurn(loop.nowNanos());
@@ -412,7 +406,10 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Te
         }
     }
 
-    /** Lets a heartbeat pass for it, or lays it to rest. {@return whether it got ticks, which make messages} */
+    /**
+     * Advances the group by one heartbeat interval, or makes it quiescent.
+     * @return whether the group received ticks, which generate messages
+     */
     boolean visit() {
         Running run = running;
         if (run == null) {
@@ -430,7 +427,7 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Te
     private boolean visit(Running run, HostedNode<?, ?> node, Replica replica) {
         run.vigil().meet();
         if (replica.slotOut() <= replica.chosenUpTo()) {
-            node.briefTurn(loop.isCrowded()); // it hears how far its state machine is
+            node.briefTurn(loop.isCrowded()); // picks up the state machine's progress
         }
         boolean isWanted = entry.isMoving() && replica.isLeader() && move(node, replica);
         boolean rests = !isWanted && node.isIdle() && run.vigil().mayRest();
@@ -458,7 +455,7 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Te
         return !rests;
     }
 
-    /** Does a leader's part of a move. {@return whether that needs ticks} */
+    /** Performs the leader's part of a move, and returns whether that needs ticks. */
     private boolean move(HostedNode<?, ?> node, Replica replica) {
         int number = entry.newest().number();
         if (Moves.isDone(entry, replica.register())

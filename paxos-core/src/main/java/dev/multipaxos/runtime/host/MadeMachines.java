@@ -6,7 +6,7 @@ import java.lang.ref.WeakReference;
 import java.util.HashSet;
 import java.util.Set;
 
-/** The state machines that a factory has returned, by identity, for as long as anybody has them. Thread-safe. */
+/** Detects a factory that returns the same state machine twice. Instances are held weakly, by identity. Thread-safe. */
 final class MadeMachines {
 
     private static final class Made extends WeakReference<Object> {
@@ -32,7 +32,7 @@ final class MadeMachines {
     private final Set<Reference<?>> all = new HashSet<>();
     private final ReferenceQueue<Object> collected = new ReferenceQueue<>();
 
-    /** {@return whether it was never returned before} */
+    /** {@return whether the factory has never returned this instance before} */
     synchronized boolean isNew(Object machine) {
         for (Reference<?> gone = collected.poll(); gone != null; gone = collected.poll()) {
             all.remove(gone);

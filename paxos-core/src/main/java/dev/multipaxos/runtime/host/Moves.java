@@ -14,15 +14,15 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes the members of a group those that the catalog wishes for. Whoever leads does it, and remembers nothing: the id
- * of a change is the number of the newest placement, and these only rise, so a leader whose catalog lags cannot undo a
- * later change.
+ * Changes a group's membership to match the catalog. The current leader does this without keeping any state. The id of
+ * a change is the number of the newest placement, and these numbers only increase, so a leader with a stale catalog
+ * cannot undo a later change.
  */
 final class Moves {
 
     private Moves() {}
 
-    /** {@return whether the group's log says that only the placements that stay are needed} */
+    /** {@return whether the group's log records that only the staying placements are still needed} */
     static boolean isDone(GroupEntry entry, Register register) {
         return register.isSettled() && lastChange(register) == entry.newest().number();
     }
@@ -33,8 +33,8 @@ final class Moves {
     }
 
     /**
-     * {@return what a leader is to ask its replica for; null if nothing, or if a new member has not spoken yet or
-     * cannot take part}
+     * {@return the change that the leader should request; null if none is needed, or if a new member has not made
+     * contact yet or cannot participate}
      */
     static Input.@Nullable Change next(HostParts host, Peers peers, GroupEntry entry, Replica replica) {
         Register register = replica.register();

@@ -3,10 +3,10 @@ package dev.multipaxos.runtime.host;
 import dev.multipaxos.runtime.HostedNode;
 import dev.multipaxos.spi.StorageException;
 
-/** Hands the jobs of a node to the threads of its host, whenever they have something to do. */
+/** Schedules a node's jobs on the host's shared threads whenever they have work. */
 final class NodeWork {
 
-    /** After so long it is the turn of the next group's state machine. */
+    /** The time slice of one state machine, after which the next group's runs. */
     private static final long SHARE_NANOS = 1_000_000;
 
     private static final int TASKS_AT_ONCE = 16;
@@ -21,7 +21,7 @@ final class NodeWork {
     private volatile boolean stopped;
     private volatile boolean isSnapshotQueued;
     private volatile long transferDueNanos = Long.MAX_VALUE;
-    private volatile long executingSinceNanos; // 0: the state machine is not at work
+    private volatile long executingSinceNanos; // 0 while the state machine is idle
 
     NodeWork(HostParts host, Tenant tenant, HostedNode<?, ?> node, Crew applying, Crew checking) {
         this.host = host;
@@ -33,7 +33,7 @@ final class NodeWork {
         this.transfer = host.crews().transfer().task(tenant, this::transfer);
     }
 
-    /** Looks what a turn has left to do. Loop only. */
+    /** Schedules the work that a turn has produced. Loop only. */
     void afterTurn(long nowNanos) {
         if (node.journal().hasWork()) {
             host.writers().say(node.journal());
@@ -47,7 +47,7 @@ final class NodeWork {
         if (node.reader().hasWork()) {
             catchUp.say();
         }
-        // A node that rebuilds may have a snapshot that it could not read at first.
+        // A rebuilding node may have a snapshot that it failed to read earlier.
         if (node.transfers().hasTasks()
                 || transferDueNanos <= nowNanos
                 || node.replica().isRebuilding()) {
@@ -55,19 +55,19 @@ final class NodeWork {
         }
     }
 
-    /** {@return in how many nanoseconds a transfer has to be looked at; {@link Long#MAX_VALUE} if never} */
+    /** {@return the nanoseconds until a transfer must be checked; {@link Long#MAX_VALUE} if never} */
     long dueInNanos(long nowNanos) {
         long due = transferDueNanos;
         return due == Long.MAX_VALUE ? due : due - nowNanos;
     }
 
-    /** {@return for how long the state machine has not come back, in nanoseconds; any thread} */
+    /** {@return how long the state machine has been running without returning, in nanoseconds} Any thread. */
     long executingNanos(long nowNanos) {
         long since = executingSinceNanos;
         return since == 0 ? 0 : Math.max(0, nowNanos - since);
     }
 
-    /** Nothing more is begun, and what transfers hold is let go. Any thread. */
+    /** Stops starting new work, and releases the resources held by transfers. Any thread. */
     void stop() {
         stopped = true;
         transfer.wish();
@@ -85,7 +85,7 @@ final class NodeWork {
                 }
             }
         } catch (RuntimeException | Error e) {
-            stopped = true; // at once: the state machine is in the middle of a slot
+            stopped = true; // immediately, because a slot is only partly applied
             throw e;
         } finally {
             executingSinceNanos = 0;

@@ -11,13 +11,13 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * What this host has to tell another one of the groups that it leads: the last claim for each, numbered in the order in
- * which they were made. The other one says up to which number it has them all, so what was lost is found exactly, and a
- * host that has started again gets everything. Owned by the loop.
+ * The leadership claims that this host sends to one peer: the latest claim for each group, numbered in order of
+ * creation. The peer acknowledges the number up to which it has all claims. This identifies lost claims exactly, and a
+ * restarted peer receives all claims again. Owned by the loop.
  */
 final class OwnClaims {
 
-    /** A beat with so many is still a short frame, and these keep their order. */
+    /** Keeps a heartbeat within the size of a short frame, because short frames are delivered in order. */
     private static final int IN_A_BEAT_MAX = 256;
 
     private final TreeMap<Long, Claim> byNumber = new TreeMap<>();
@@ -42,7 +42,7 @@ final class OwnClaims {
         return sentUpTo < last;
     }
 
-    /** {@return those for the next beat} */
+    /** {@return the claims for the next heartbeat} */
     Beat.Claims next() {
         long from = sentUpTo;
         List<Claim> claims = new ArrayList<>();
@@ -57,7 +57,7 @@ final class OwnClaims {
         return new Beat.Claims(from, sentUpTo, claims);
     }
 
-    /** The other host says what it has of this life's claims. */
+    /** Handles the peer's acknowledgement of the claims made since this host started. */
     void onHeard(Beat.Heard heard) {
         while (!withdrawals.isEmpty() && withdrawals.first() <= heard.claims()) {
             Claim withdrawal = Objects.requireNonNull(byNumber.remove(withdrawals.pollFirst()));

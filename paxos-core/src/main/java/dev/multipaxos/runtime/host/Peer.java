@@ -9,20 +9,20 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Another host: whether it lives, and which groups it says that it leads. Time is counted in this host's ticks. Owned
- * by the loop.
+ * Tracks another host's liveness and the groups that it claims to lead. Time is measured in this host's ticks. Owned by
+ * the loop.
  */
 final class Peer {
 
     private final int id;
     private final OwnClaims told = new OwnClaims();
-    private final Map<Integer, Claim> claims = new HashMap<>(); // its own, by group
+    private final Map<Integer, Claim> claims = new HashMap<>(); // the peer's claims, by group
     private Beat.Sender said = new Beat.Sender(0, 0, 0, 0, List.of(), 0, false);
     private long claimsUpTo;
     private boolean lacksClaims;
-    private int patience; // ticks until it counts as silent
+    private int patience; // ticks until the peer times out
     private boolean hearsThis;
-    private long echoed; // the number of the last beat that it has heard
+    private long echoed; // the number of the last heartbeat that the peer acknowledged
     private boolean isConnected;
     private long steadyTicks;
 
@@ -38,17 +38,17 @@ final class Peer {
         return told;
     }
 
-    /** {@return what it has said of itself last; its life is 0 if it has said nothing yet} */
+    /** {@return the peer's last reported state, whose boot count is 0 if no heartbeat has arrived yet} */
     Beat.Sender said() {
         return said;
     }
 
-    /** {@return whether it is heard, and says that it hears this host} */
+    /** {@return whether heartbeats currently arrive in both directions} */
     boolean isInTouch() {
         return isConnected && patience > 0 && hearsThis;
     }
 
-    /** {@return whether it has fallen silent though its connection is there} */
+    /** {@return whether the peer has timed out although it is still connected} */
     boolean isSilent() {
         return isConnected && patience == 0 && hearsThis;
     }
@@ -62,7 +62,7 @@ final class Peer {
         hearsThis &= now;
     }
 
-    /** {@return for how many ticks it has been in touch} */
+    /** {@return for how many ticks the peer has been reachable} */
     long steadyTicks() {
         return steadyTicks;
     }
@@ -71,7 +71,7 @@ final class Peer {
         return echoed;
     }
 
-    /** {@return whether it may lead groups of which this host has not heard} */
+    /** {@return whether the peer may have made claims that this host has not received} */
     boolean lacksClaims() {
         return lacksClaims;
     }
@@ -91,11 +91,10 @@ final class Peer {
     }
 
     /**
-     * Takes a beat.
-     *
-     * @param ownLife the life of this host
-     * @param patienceTicks for how long it counts as heard
-     * @param changed is told each claim that is new
+     * Handles a heartbeat.
+     * @param ownLife this host's boot count
+     * @param patienceTicks the ticks until the peer times out
+     * @param changed receives each new claim
      */
     void onBeat(Beat beat, long ownLife, int patienceTicks, Consumer<Claim> changed) {
         Beat.Sender sender = beat.sender();

@@ -13,17 +13,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The other hosts. One beat to each of them in every heartbeat stands for the heartbeats of all groups that have
- * nothing to do. Only liveness depends on it. Owned by the loop, but for {@link #inTouch}.
+ * Exchanges heartbeats with the other hosts. One heartbeat per host and interval replaces the heartbeats of all idle
+ * groups. Only liveness depends on this class. Owned by the loop, except for {@link #inTouch}.
  */
 final class Peers {
 
     private static final Logger LOG = LoggerFactory.getLogger(Peers.class);
 
-    /** A busy machine gets up to so many times T, as with a single node. */
+    /** The maximum factor by which the timeout grows on a busy machine, as for a single node. */
     private static final int GROWTH_MAX = 8;
 
-    /** What it has grown by is given back so many times more slowly than time passes. */
+    /** The number of ticks after which a grown timeout shrinks by one tick. */
     private static final int REMEMBERED = 32;
 
     private static final int BEATS_AT_ONCE_MAX = 32;
@@ -35,7 +35,7 @@ final class Peers {
     private volatile List<Integer> inTouch = List.of();
     private long number;
     private long epoch;
-    private int unrest; // rises when a host was taken for gone that was only late
+    private int unrest; // rises when a host that timed out turns out to have been merely slow
     private boolean wasAble = true;
 
     Peers(HostParts host) {
@@ -48,17 +48,17 @@ final class Peers {
         return all.computeIfAbsent(id, Peer::new);
     }
 
-    /** {@return the hosts that are heard and hear this one, ascending; any thread} */
+    /** {@return the hosts that are reachable in both directions, ascending; any thread} */
     List<Integer> inTouch() {
         return inTouch;
     }
 
-    /** {@return a number that rises whenever something changes on which the rest of groups depends} */
+    /** {@return a counter that increases on every change that can affect whether groups stay quiescent} */
     long epoch() {
         return epoch;
     }
 
-    /** {@return how many heartbeats a frame and its answer take with most hosts, at least 1} */
+    /** {@return the median round-trip time to the other hosts, in heartbeat intervals and at least 1} */
     int lagBeats() {
         long[] lags = inTouch.stream()
                 .mapToLong(id -> number - get(id).echoed() - 1)
@@ -115,7 +115,7 @@ final class Peers {
         }
     }
 
-    /** Tells all that this host lives, and what it has claimed since the last time. */
+    /** Sends a heartbeat, with any new claims, to every connected host. */
     void beat(long load, boolean isAble) {
         if (isAble != wasAble) {
             wasAble = isAble;
@@ -140,7 +140,7 @@ final class Peers {
         }
     }
 
-    /** {@return whether this host has said last that it can lead} */
+    /** {@return whether this host's last heartbeat reported that it can lead} */
     boolean isAble() {
         return wasAble;
     }

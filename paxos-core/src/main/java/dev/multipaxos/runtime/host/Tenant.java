@@ -2,15 +2,15 @@ package dev.multipaxos.runtime.host;
 
 import dev.multipaxos.runtime.loop.NodeLog;
 
-/** A node that runs on the threads of a host: one of its groups, or the catalog. Any thread. */
+/** A node that runs on a host's shared threads: a group or the catalog. Thread-safe. */
 interface Tenant extends NodeLog.Speaker {
 
-    /** Has the loop give it a turn soon. */
+    /** Asks the loop to give the node a turn soon. */
     void ring();
 
-    /** One of its jobs has thrown: it must stop. */
+    /** Stops the node because one of its jobs threw an exception. */
     void failed(Throwable cause);
 
-    /** {@return who writes its next snapshot} */
+    /** {@return the thread pool that writes the node's next snapshot} */
     Crew snapshotCrew();
 }

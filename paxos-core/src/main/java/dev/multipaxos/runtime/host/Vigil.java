@@ -14,9 +14,10 @@ import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides what a group's replica needs of time. It gets ticks only while something is open or missing; that its leader
- * lives it learns from the beats of that one's host. Only liveness depends on this: a claim is handed to the replica as
- * the heartbeat that its leader could have sent, and no safety depends on ticks. Owned by the loop.
+ * Decides when a group's replica needs ticks and when it may be quiescent. The replica receives ticks only while work
+ * is pending or data is missing. It learns that its leader is alive from the heartbeats of the leader's host. Only
+ * liveness depends on this class: a claim is passed to the replica as a heartbeat that the leader could have sent, and
+ * safety never depends on ticks. Owned by the loop.
  */
 final class Vigil {
 
@@ -38,7 +39,7 @@ final class Vigil {
         node.trust(host.catalogNode());
     }
 
-    /** The catalog says something new of the group. */
+    /** Handles a change to the group's catalog entry. */
     void follow(GroupEntry now) {
         withdraw();
         entry.placements().forEach(placement -> node.forget(placement.member()));
@@ -47,7 +48,7 @@ final class Vigil {
         claim(true);
     }
 
-    /** Tells the node which members can be reached, if that may have changed. Before each turn. */
+    /** Updates the node's view of which members are reachable, if that may have changed. Called before each turn. */
     void meet() {
         if (metEpoch == peers.epoch()) {
             return;
@@ -72,9 +73,8 @@ final class Vigil {
     // ---- while this host leads
 
     /**
-     * Tells the other hosts if this one has begun or ceased to lead.
-     *
-     * @param rests whether they must also know how far the log is, since no heartbeat will say it
+     * Notifies the other hosts if this host has gained or lost leadership.
+     * @param rests whether to announce the chosen prefix too, because no group heartbeat will carry it
      */
     void claim(boolean rests) {
         if (!replica.isLeader()) {
@@ -104,7 +104,7 @@ final class Vigil {
 
     // ---- visits
 
-    /** {@return whether the replica knows all that a claim says} */
+    /** {@return whether the replica already has all the information in a claim} */
     boolean agreesWith(Claim claim) {
         return !claim.isWithdrawn()
                 && replica.leader() == claim.ballot().node()
@@ -112,7 +112,7 @@ final class Vigil {
                 && claim.chosenUpTo() <= replica.chosenUpTo();
     }
 
-    /** {@return whether ticks would change nothing until a message comes, a claim, or a host} */
+    /** {@return whether ticks would change nothing until a message or claim arrives, or a host's state changes} */
     boolean mayRest() {
         Claim heard = highestClaim(true);
         if (replica.isLeader()) {
@@ -122,7 +122,7 @@ final class Vigil {
         return heard == null ? !canElect() : replica.isAtRest() && agreesWith(heard);
     }
 
-    /** Tells the replica what the hosts know of its leader. {@return whether ticks are to follow} */
+    /** Passes the hosts' knowledge of the leader to the replica, and returns whether ticks should follow. */
     boolean advise() {
         Claim heard = highestClaim(true);
         if (heard != null) {
@@ -140,7 +140,7 @@ final class Vigil {
         return true;
     }
 
-    /** {@return the highest claim of the other members' hosts: of those that are in touch, or of those that are not} */
+    /** {@return the highest claim from the other members' hosts, among either the reachable or the unreachable ones} */
     private @Nullable Claim highestClaim(boolean inTouch) {
         Claim highest = null;
         for (Placement other : entry.placements()) {
@@ -157,8 +157,9 @@ final class Vigil {
     }
 
     /**
-     * Whether a campaign could succeed. Hosts that are in touch with a leader would refuse it, so one bad link wakes no
-     * group. While members change it is not known here who decides.
+     * Checks whether an election could succeed. Hosts that can reach a leader would reject it, so one bad link does not
+     * wake any group. During a membership change the voters are not known here, so an election is assumed to be
+     * possible.
      */
     private boolean canElect() {
         Register register = replica.register();
@@ -173,9 +174,7 @@ final class Vigil {
                 unheard != null && mayLead ? Placement.hostOf(unheard.ballot().node()) : 0);
     }
 
-    /**
-     * {@return whether the members that are in touch are a quorum, without those that are in touch with a certain host}
-     */
+    /** {@return whether the reachable members form a quorum, excluding those that can reach host {@code without}} */
     private boolean hasQuorum(int without) {
         Configuration members = replica.register().members();
         long votes = 0;
@@ -193,7 +192,7 @@ final class Vigil {
         return members.isPhase1Quorum(votes);
     }
 
-    /** Of the members that live one campaigns at once: another one in each group, so that the leaders spread. */
+    /** Selects one live member to campaign immediately. The choice varies by group, which spreads the leaders. */
     private boolean isFirstHeir() {
         int first = 0;
         long highest = Long.MIN_VALUE;

@@ -7,21 +7,23 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Callers that wait until something is true of the host. The loop looks once a tick; any thread may add one. */
+/**
+ * Callers that wait for a condition on the host. The loop checks the conditions once per tick. Any thread may add one.
+ */
 final class Waits {
 
     /**
-     * One of them.
-     *
-     * @param isOver asked on the loop
-     * @param deadlineNanos when it ends in any case
-     * @param then is told on the loop, or where the host has stopped: null, or why it has
+     * One waiting caller.
+     * @param isOver the condition, evaluated on the loop
+     * @param deadlineNanos when the wait ends regardless of the condition
+     * @param then receives null, or the reason if the host has stopped; called on the loop, or by {@code add} after the
+     *     stop
      */
     private record Wait(BooleanSupplier isOver, long deadlineNanos, Consumer<@Nullable Ending> then) {}
 
     private final List<Wait> added = new ArrayList<>(); // guarded by this
     private @Nullable Ending ended; // guarded by this
-    private final List<Wait> waiting = new ArrayList<>(); // the loop's
+    private final List<Wait> waiting = new ArrayList<>(); // owned by the loop
 
     void add(BooleanSupplier isOver, long deadlineNanos, Consumer<@Nullable Ending> then) {
         Ending why;

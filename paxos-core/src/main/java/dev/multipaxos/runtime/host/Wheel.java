@@ -8,22 +8,22 @@ import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Says whose visit is due. A group is awake from its last turn until a visit finds nothing to do, and is visited once a
- * heartbeat. So many get ticks at once and no more: where thousands are awake, time passes more slowly for all of them,
- * and repeats and campaigns do not add to the load that has caused them. A group that rests is nowhere in here, unless
- * it has set an alarm. Owned by the loop.
+ * Schedules the periodic visits of groups. A group is awake from its last turn until a visit finds nothing to do, and
+ * is visited once per heartbeat interval. The rate of groups that receive ticks is capped. When thousands are awake,
+ * time passes more slowly for all of them, so that retries and elections do not add to the load that caused them. A
+ * quiescent group is not tracked unless it has set an alarm. Owned by the loop.
  */
 final class Wheel {
 
-    /** Where a group is in the wheel. */
+    /** The scheduling state of one group. */
     static final class Place {
         private final HostedGroup<?, ?, ?> group;
         private volatile boolean isAwake;
         private boolean isQueued;
         private boolean hasAlarm;
-        private long excusedUntil; // it needs no visit before; counts while it is excused
+        private long excusedUntil; // no visit is needed before this time; valid while isExcused
         private boolean isExcused;
-        private boolean isSummoned; // nothing excuses it from the next visit
+        private boolean isSummoned; // the next visit must not be skipped
         private boolean isCalm; // after its last turn
         private long busySince;
         private long nanos; // when it was queued, or when its alarm is due
@@ -32,7 +32,7 @@ final class Wheel {
             this.group = group;
         }
 
-        /** {@return whether it does not rest; any thread} */
+        /** {@return whether the group is not quiescent; any thread} */
         boolean isAwake() {
             return isAwake;
         }
@@ -40,19 +40,21 @@ final class Wheel {
 
     private static final int TICKED_IN_A_MILLISECOND = 20;
 
-    /** A group that goes on choosing values is excused from so many visits in a row, unless it is calm in between. */
+    /**
+     * The maximum number of consecutive visits skipped for a group that keeps choosing values without becoming calm.
+     */
     private static final int BUSY_VISITS = 8;
 
-    /** A calm group waits so many times T for its next command, before it takes the trouble to rest. */
+    /** The number of election timeouts for which a calm group waits for another command before it becomes quiescent. */
     private static final int LINGER_ELECTIONS = 4;
 
-    /** An alarm is set no further ahead, so that a clock that was set meanwhile is noticed. */
+    /** The maximum delay of an alarm, so that a clock adjustment is eventually noticed. */
     private static final long ALARM_NANOS_MAX = 60_000_000_000L;
 
     private final TimeSource time;
     private final long tickNanos;
     private final ArrayDeque<Place> hurried = new ArrayDeque<>();
-    private final ArrayDeque<Place> awake = new ArrayDeque<>(); // in the order of their times
+    private final ArrayDeque<Place> awake = new ArrayDeque<>(); // ordered by time
     private final TreeSet<Place> alarms = new TreeSet<>(Comparator.<Place>comparingLong(place -> place.nanos)
             .thenComparingInt(place -> place.group.own().number()));
     private final long lingerNanos;
@@ -71,22 +73,21 @@ final class Wheel {
         return hurried.size() + awake.size();
     }
 
-    /** Has a group visited after a heartbeat, unless it is to be visited anyway. */
+    /** Schedules a visit after one heartbeat interval, unless one is already scheduled. */
     void wake(Place place) {
         place.isSummoned = true;
         queue(place, awake);
     }
 
-    /** A group has had a visit, and needs another one. */
+    /** Schedules another visit for a group that was just visited. */
     void again(Place place) {
         queue(place, awake);
     }
 
     /**
-     * A group has had a turn. One whose log has grown needs no ticks for the moment.
-     *
-     * @param hasGrown whether it has voted, or learned of a choice
-     * @param calmNanos for how long it can do without a visit in any case; 0 if it is not calm
+     * Records a group's turn. A group whose log has grown needs no ticks for now.
+     * @param hasGrown whether the group voted or learned a chosen value
+     * @param calmNanos how long the group can safely go without a visit; 0 if it is not calm
      */
     void turned(Place place, boolean hasGrown, long calmNanos) {
         if (place.isCalm || !place.isAwake) {
@@ -107,7 +108,7 @@ final class Wheel {
         place.excusedUntil = nowNanos + nanos;
     }
 
-    /** Has a group that rests visited as soon as may be. */
+    /** Schedules a visit of a quiescent group as soon as possible. */
     void hurry(Place place) {
         place.isSummoned = true;
         queue(place, hurried);
@@ -123,7 +124,7 @@ final class Wheel {
         }
     }
 
-    /** A group rests, for so many nanoseconds at most; {@link Long#MAX_VALUE} if for ever. */
+    /** Makes a group quiescent for at most {@code nanos}; {@link Long#MAX_VALUE} means indefinitely. */
     void rest(Place place, long nanos) {
         if (place.isQueued) {
             return;
@@ -148,8 +149,7 @@ final class Wheel {
     }
 
     /**
-     * A tick has passed. Visits for no longer than half of one, from both queues in turn.
-     *
+     * Handles a tick by visiting groups from both queues, for at most half a tick.
      * @param interval the time between two visits of a group
      */
     void turn(long now, long interval) {

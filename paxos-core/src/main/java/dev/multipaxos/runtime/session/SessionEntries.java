@@ -14,18 +14,16 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The session table as single entries, for a state machine that stores them with its own state: what a slot has changed, and
- * nothing else. Numbers are big-endian.
- *
+ * Represents the session table as key-value entries, for a state machine that stores them with its own state. Only the
+ * entries that a slot changed are reported. Numbers are big-endian.
  * <table>
  * <caption>Entries</caption>
  * <tr><th>key</th><th>value</th></tr>
  * <tr><td>{@code t}</td><td>log time, 8 bytes</td></tr>
  * <tr><td>{@code s}, session id 8</td><td>last use 8, floor 8, place in the order of last use 8</td></tr>
- * <tr><td>{@code a}, session id 8, sequence 8</td><td>the answer</td></tr>
+ * <tr><td>{@code a}, session id 8, sequence 8</td><td>the result</td></tr>
  * </table>
- *
- * <p>Owned by the thread that executes.
+ * <p>Owned by the apply thread.
  */
 final class SessionEntries {
 
@@ -55,7 +53,7 @@ final class SessionEntries {
         changed.put(answerKey(session, sequence), null);
     }
 
-    /** {@return what was noted since the last time, each key once} */
+    /** {@return the entries changed since the last call, one per key} */
     List<Entry> take() {
         List<Entry> entries = new ArrayList<>(changed.size());
         changed.forEach((key, value) -> entries.add(new Entry(key, value)));
@@ -63,18 +61,16 @@ final class SessionEntries {
         return entries;
     }
 
-    /** What a store held. */
+    /** A session table read from a store. */
     record Table(long logTimeMillis, List<Stored> byLastUse) {}
 
-    /** A session that a store held, with its answers by sequence. */
+    /** A session read from a store, with its results by sequence. */
     record Stored(long id, long lastUseMillis, long floor, long place, Map<Long, Bytes> answers) {}
 
     /**
-     * Puts a table together.
-     *
+     * Rebuilds a session table.
      * @param entries all entries of a store, in any order
-     * @return the table
-     * @throws WireException if they are not what was stored
+     * @throws WireException if the entries are malformed or inconsistent
      */
     static Table read(List<Entry> entries) throws WireException {
         long logTimeMillis = 0;

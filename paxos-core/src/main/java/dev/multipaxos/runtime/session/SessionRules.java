@@ -4,18 +4,17 @@ import dev.multipaxos.Limits;
 import dev.multipaxos.Timing;
 
 /**
- * The numbers of the session table. They are part of what is replicated: members that differ in them execute differently, which
- * is why an application cannot set them.
- *
+ * The parameters of the session table. They affect the replicated state: members with different values would diverge,
+ * so applications cannot configure them.
  * @param timeoutMillis how long a session lives without a command, in milliseconds of log time
- * @param window how far a session's newest command may be ahead of its oldest open one; a power of two
- * @param sessionsMax how many sessions a cluster keeps
- * @param answerBytesMax how many bytes the answers of all sessions may have together, each with {@link
- *     Sessions#ANSWER_OVERHEAD_BYTES}
+ * @param window how far a session's newest command may be ahead of its oldest pending one; a power of two
+ * @param sessionsMax the maximum number of sessions in a cluster
+ * @param answerBytesMax the maximum total size of the cached results of all sessions, counting {@link
+ *     Sessions#ANSWER_OVERHEAD_BYTES} for each
  */
 public record SessionRules(long timeoutMillis, int window, int sessionsMax, long answerBytesMax) {
 
-    /** What every cluster runs with. */
+    /** The parameters that every cluster uses. */
     public static final SessionRules STANDARD = new SessionRules(
             Timing.SESSION_TIMEOUT.toMillis(),
             Limits.SESSION_WINDOW,
@@ -23,9 +22,8 @@ public record SessionRules(long timeoutMillis, int window, int sessionsMax, long
             Limits.SESSION_ANSWERS_BYTES_MAX);
 
     /**
-     * Checks the numbers.
-     *
-     * @throws IllegalArgumentException if there is no such table
+     * Validates the parameters.
+     * @throws IllegalArgumentException if a parameter is out of range
      */
     public SessionRules {
         if (timeoutMillis < 1 || sessionsMax < 1 || answerBytesMax < 0 || Integer.bitCount(window) != 1) {

@@ -9,14 +9,13 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The sessions as they were between two slots; executions that follow do not change it. Answers are shared, not copied.
- *
- * @param logTimeMillis the time of the log
- * @param sessions in the order of last use, the eldest first
+ * A view of the sessions between two slots, unaffected by later commands. Results are shared, not copied.
+ * @param logTimeMillis the log time
+ * @param sessions the sessions, least recently used first
  */
 public record SessionTable(long logTimeMillis, List<Entry> sessions) {
 
-    /** One session, with its answers at their sequence modulo the length of the array, a power of two. */
+    /** One session. Its results are indexed by sequence modulo the array length, which is a power of two. */
     static final class Entry {
         private final long id;
         private final long lastUseMillis;
@@ -48,8 +47,6 @@ public record SessionTable(long logTimeMillis, List<Entry> sessions) {
 
     /**
      * Writes the sessions one by one.
-     *
-     * @param out where to
      * @throws IOException if {@code out} fails
      */
     public void writeTo(OutputStream out) throws IOException {
@@ -58,7 +55,7 @@ public record SessionTable(long logTimeMillis, List<Entry> sessions) {
         }
     }
 
-    /** Writes a part of a snapshot behind its length. */
+    /** Writes a length-prefixed part of a snapshot. */
     public static void write(SnapshotPart part, OutputStream out) throws IOException {
         Bytes encoded = SnapshotCodec.encode(part);
         out.write(encoded.array(), encoded.offset(), encoded.length());

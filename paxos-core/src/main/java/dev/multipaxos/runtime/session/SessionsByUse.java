@@ -5,17 +5,16 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sessions by their id, and in the order of last use. Not a {@code LinkedHashMap}: that makes an object of the id in each look-up, and
- * every command on every member takes two, 48 bytes.
- *
- * <p>Owned by whoever owns {@link Sessions}.
+ * Indexes sessions by id and by order of last use. A {@code LinkedHashMap} would box the id in each lookup, and every
+ * command needs two lookups on every member, which would allocate 48 bytes.
+ * <p>Owned by the thread that owns {@link Sessions}.
  */
 final class SessionsByUse {
     private static final int PLACES_MIN = 8;
     private static final long SPREAD = 0x9e3779b97f4a7c15L; // ids differ in their middle bits most of all
 
     private @Nullable Session[] places =
-            new @Nullable Session[PLACES_MIN]; // at its home or behind it, with no gap; half of them are free
+            new @Nullable Session[PLACES_MIN]; // linear probing; at least half of the places are free
     private @Nullable Session eldest;
     private @Nullable Session youngest;
     private int size;
@@ -24,23 +23,23 @@ final class SessionsByUse {
         return size;
     }
 
-    /** {@return the one that was idle longest} */
+    /** {@return the least recently used session} */
     @Nullable
     Session eldest() {
         return eldest;
     }
 
-    /** {@return all of them, the eldest first} */
+    /** {@return all sessions, least recently used first} */
     Stream<Session> stream() {
         return Stream.iterate(eldest, Objects::nonNull, session -> session.newer);
     }
 
-    /** Finds a session, and makes it the one last used. */
+    /** Finds a session and marks it as most recently used. */
     @Nullable
     Session use(long id) {
         Session last = youngest;
         if (last != null && last.id == id) {
-            return last; // commands of one session come in runs
+            return last; // commands of one session tend to be consecutive
         }
         Session found = places[find(id)];
         if (found != null) {
@@ -50,7 +49,7 @@ final class SessionsByUse {
         return found;
     }
 
-    /** Adds a session that is not there, as the one last used. */
+    /** Adds a new session as the most recently used. */
     void add(Session session) {
         if (2 * (size + 1) > places.length) {
             grow();
@@ -60,7 +59,7 @@ final class SessionsByUse {
         size++;
     }
 
-    /** Removes a session that is there. */
+    /** Removes a session, which must be present. */
     void remove(Session session) {
         int hole = find(session.id);
         int mask = places.length - 1;
@@ -70,7 +69,7 @@ final class SessionsByUse {
                 break;
             }
             boolean reaches = ((at - home(next.id)) & mask) >= ((at - hole) & mask);
-            if (reaches) { // the gap would hide it
+            if (reaches) { // the gap would break its probe sequence
                 places[hole] = next;
                 hole = at;
             }
@@ -87,7 +86,7 @@ final class SessionsByUse {
         size = 0;
     }
 
-    /** Where the session is, or else where it belongs. */
+    /** {@return the index of the session, or the index at which to insert it} */
     private int find(long id) {
         int at = home(id);
         for (Session there = places[at]; there != null && there.id != id; there = places[at]) {

@@ -1,9 +1,8 @@
 /**
- * Which commands of whom were executed already, and what was answered: the same on every member, as it follows from the log alone.
- * Begin with {@link dev.multipaxos.runtime.session.Sessions}.
- *
- * <p>Owned by the thread that executes. Callers judge a command first, execute it only if they are told to, and hand in its
- * answer before the next one.
+ * Deduplicates commands by tracking which commands of each session were applied, and their results. This state derives
+ * only from the log, so it is the same on every member. Start with {@link dev.multipaxos.runtime.session.Sessions}.
+ * <p>Owned by the apply thread. Callers check each command first, apply it only if the check allows it, and record its
+ * result before checking the next one.
  */
 @NullMarked
 package dev.multipaxos.runtime.session;

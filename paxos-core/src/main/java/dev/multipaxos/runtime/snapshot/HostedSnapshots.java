@@ -3,21 +3,21 @@ package dev.multipaxos.runtime.snapshot;
 import dev.multipaxos.spi.SnapshotStore;
 
 /**
- * The snapshots of one of a host's groups. Small ones are records of the journal, and become durable with its next
- * force: later than {@link SnapshotStore.Writer#commit} returns.
+ * The snapshot store of a hosted group. Small snapshots are journal records. They become durable with the next journal
+ * fsync, after {@link SnapshotStore.Writer#commit} has returned.
  */
 public interface HostedSnapshots extends SnapshotStore {
 
-    /** A snapshot of no more bytes is small. */
+    /** The maximum size of a small snapshot. */
     int SMALL_BYTES_MAX = 64 << 10;
 
-    /** Runs something, on any thread, once all snapshots are durable that were committed before. */
+    /** Runs an action, on any thread, once all previously committed snapshots are durable. */
     void whenDurable(Runnable then);
 
-    /** {@return what lets through the snapshots that all groups of the host send} */
+    /** {@return the rate limiter shared by the snapshot transfers of all groups on the host} */
     Throttle throttle();
 
-    /** Does the same for any store; in that of a single node all is durable that was committed. */
+    /** Applies {@link #whenDurable} to any store. In a single node's store, committed snapshots are already durable. */
     static void whenDurableIn(SnapshotStore store, Runnable then) {
         if (store instanceof HostedSnapshots hosted) {
             hosted.whenDurable(then);

@@ -8,12 +8,13 @@ import dev.multipaxos.wire.Edge;
 import java.util.zip.CRC32C;
 
 /**
- * A snapshot that is being received, part after part, in order. Several parts are asked for ahead; what does not follow what is
- * there is ignored, and after a while asked for again from where it stopped. Owned by the thread of {@link TransferJob}.
+ * A snapshot that is being received in sequential chunks. Several chunks are requested ahead. Chunks that arrive out of
+ * order are ignored, and after a timeout the requests resume from the current position. Owned by the thread of {@link
+ * TransferJob}.
  */
 final class Incoming {
 
-    /** How many parts are asked for ahead, once the first has come. */
+    /** The maximum number of outstanding chunk requests, once the first chunk has arrived. */
     private static final int AHEAD_MAX = 8;
 
     private static final long RETRY_NANOS_MIN = 1_000_000_000;
@@ -27,20 +28,15 @@ final class Incoming {
     private int from;
     private int partBytes;
     private int ahead = 1;
-    private long asked; // bytes: up to here a part was asked for
+    private long asked; // the byte offset up to which chunks were requested
     private long askedNanos;
     private long progressNanos;
     private long retryNanos = RETRY_NANOS_MIN;
 
     /**
-     * Begins to receive.
-     *
-     * @param id which snapshot
-     * @param writer takes it
-     * @param from who sends it
-     * @param partBytesMax the largest part that fits into a frame
-     * @param host the rest of the node
-     * @param nowNanos now
+     * Starts receiving a snapshot.
+     * @param from the sending member
+     * @param partBytesMax the largest chunk that fits into a frame
      */
     Incoming(
             SnapshotStore.Id id,
@@ -74,24 +70,24 @@ final class Incoming {
         return writer.position() == id.bytes();
     }
 
-    /** {@return whether what came is what was written where the snapshot was taken} */
+    /** {@return whether the received bytes match the snapshot's checksum} */
     boolean isRight() {
         return (int) checksum.getValue() == id.checksum();
     }
 
-    /** {@return when the last part came that was asked for} */
+    /** {@return when the last requested chunk arrived} */
     long progressNanos() {
         return progressNanos;
     }
 
-    /** Goes on where it is, with another member that has the same snapshot. */
+    /** Resumes from the current position with another member that has the same snapshot. */
     void goOnWith(int provider, long nowNanos) {
         from = provider;
         progressNanos = nowNanos;
         askAgain(nowNanos);
     }
 
-    /** Asks for all parts that may be asked for by now. */
+    /** Requests as many chunks as the window allows. */
     void ask(long nowNanos) {
         while (asked < id.bytes() && asked - writer.position() < (long) ahead * partBytes) {
             int length = (int) Math.min(partBytes, id.bytes() - asked);
@@ -107,7 +103,7 @@ final class Incoming {
         ask(nowNanos);
     }
 
-    /** Asks again if nothing has come for a while. */
+    /** Retries if no chunk has arrived within the retry interval. */
     void onTime(long nowNanos) {
         if (nowNanos >= retryDueNanos()) {
             retryNanos = Math.min(2 * retryNanos, RETRY_NANOS_MAX);
@@ -115,16 +111,15 @@ final class Incoming {
         }
     }
 
-    /** {@return when {@link #onTime} has something to do} */
+    /** {@return when the next retry by {@link #onTime} is due} */
     long retryDueNanos() {
         return Math.max(askedNanos, progressNanos) + retryNanos;
     }
 
     /**
-     * Takes a part.
-     *
-     * @return false if it does not follow what is there
-     * @throws StorageException if it cannot be written
+     * Writes a received chunk.
+     * @return false if the chunk is not the next one expected
+     * @throws StorageException if the write failed
      */
     boolean onPart(int sender, Edge.SnapshotChunk part, long nowNanos) throws StorageException {
         Bytes bytes = part.bytes();
@@ -135,7 +130,7 @@ final class Incoming {
         checksum.update(bytes.array(), bytes.offset(), bytes.length());
         progressNanos = nowNanos;
         retryNanos = RETRY_NANOS_MIN;
-        if (bytes.length() < partBytes && !isWhole()) { // the sender's parts are smaller: those asked for leave gaps
+        if (bytes.length() < partBytes && !isWhole()) { // smaller chunks: the outstanding requests would leave gaps
             partBytes = bytes.length();
             asked = writer.position();
         } else {
@@ -145,22 +140,21 @@ final class Incoming {
         return true;
     }
 
-    /** Tells the sender that what lies behind the snapshot is still needed. */
+    /** Notifies the sender that the log after the snapshot is still needed. */
     void keepAlive() {
         host.say(from, new Edge.SnapshotRequest(name, id.bytes(), 0));
     }
 
     /**
-     * Makes it durable.
-     *
-     * @return what it is by the store's own reckoning
-     * @throws StorageException if that failed
+     * Makes the snapshot durable.
+     * @return the id that the store computed
+     * @throws StorageException if the commit failed
      */
     SnapshotStore.Id commit() throws StorageException {
         return writer.commit();
     }
 
-    /** Forgets what came, unless it is durable. */
+    /** Discards the received bytes unless they were committed. */
     void close() {
         writer.close();
     }

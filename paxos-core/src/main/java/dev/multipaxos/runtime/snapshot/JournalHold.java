@@ -4,21 +4,25 @@ import dev.multipaxos.Retention;
 import java.util.ArrayDeque;
 
 /**
- * How much of the journal is held for members that are being sent a snapshot. Behind one that lives but is slower than the log
- * grows it would else grow for ever. Whoever is let go of gets a newer snapshot, so the bound is wide: it is met only by who
- * would hardly ever catch up. Owned by the event loop.
+ * Limits how much of the journal is retained for members that are receiving a snapshot. Without a limit, a live member
+ * that is slower than the log grows would make the journal grow indefinitely. A member that exceeds the limit needs a
+ * newer snapshot, so the limit is generous: only a member that is unlikely ever to catch up reaches it. Owned by the
+ * event loop.
  */
 final class JournalHold {
 
-    /** So many times what a trim usually leaves is held, */
+    /** The limit, as a multiple of the journal size that truncation usually leaves. */
     private static final int TRIMS = 8;
 
-    /** or so many times the bytes of the snapshot, if that is more: the log may grow faster than it is sent, a few times. */
+    /**
+     * The limit as a multiple of the snapshot size, if that is larger. The log may grow a few times faster than a
+     * snapshot is sent.
+     */
     private static final int SNAPSHOTS = 4;
 
-    private static final int MARKS = 16; // within the smallest bound
+    private static final int MARKS = 16; // marks within the smallest limit
 
-    /** What lies above a slot lies behind a journal position. */
+    /** The slots above {@code slot} are stored after {@code position} in the journal. */
     private record Mark(long slot, long position) {}
 
     private final boolean isBounded;
@@ -26,13 +30,15 @@ final class JournalHold {
     private final ArrayDeque<Mark> marks = new ArrayDeque<>(); // ascending
     private long lowest;
 
-    /** With snapshots on demand only the application bounds the journal, and this does not. */
+    /** If snapshots are taken only on demand, the application controls the journal size and no limit applies. */
     JournalHold(Retention retention) {
         isBounded = retention.snapshotEveryBytes() > 0;
         usualBytesMax = TRIMS * (retention.snapshotEveryBytes() + retention.keepBytes());
     }
 
-    /** Something stands for the slots up to this one; what follows them lies behind this journal position. */
+    /**
+     * Records that the slots up to {@code slot} are covered, and that later slots are stored after {@code position}.
+     */
     void passed(long slot, long position) {
         Mark last = marks.peekLast();
         if (last == null || (slot > last.slot() && position - last.position() >= usualBytesMax / MARKS)) {
@@ -41,8 +47,8 @@ final class JournalHold {
     }
 
     /**
-     * {@return the lowest slot for which the journal is held; whoever needs a lower one is let go of}
-     *
+     * {@return the lowest slot for which the journal is retained} Receivers that need a lower slot no longer block
+     * truncation.
      * @param position the end of the journal
      * @param snapshotBytes the size of a snapshot
      */

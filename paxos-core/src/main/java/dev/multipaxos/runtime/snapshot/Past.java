@@ -1,13 +1,13 @@
 package dev.multipaxos.runtime.snapshot;
 
 /**
- * What a node's disk says of its past when the node begins, as far as that matters for its snapshots.
- *
- * @param snapshot the snapshot that the state machine was set to; {@link Snapshots.View#NONE} if it was set to none
- * @param journalBytes about how much of the journal lies behind that
- * @param trimmedUpTo the slot up to which the journal is trimmed
- * @param chosenUpTo the slot that must be executed before there is a snapshot again; it is, unless something is lost
- * @param damagedUpTo the last slot of which records are lost; 0 if what was lost touched none, negative if nothing was lost
+ * The snapshot-related state that a node finds on its disk at startup.
+ * @param snapshot the snapshot that the state machine was restored from; {@link Snapshots.View#NONE} if there is none
+ * @param journalBytes the approximate size of the journal after that snapshot
+ * @param trimmedUpTo the slot up to which the journal is truncated
+ * @param chosenUpTo the slot that must be applied before the next snapshot; already applied unless records were lost
+ * @param damagedUpTo the last slot with lost records; 0 if the lost records belong to no slot, negative if none were
+ *     lost
  */
 public record Past(Snapshots.View snapshot, long journalBytes, long trimmedUpTo, long chosenUpTo, long damagedUpTo) {
 

@@ -5,18 +5,18 @@ import dev.multipaxos.spi.SnapshotStore;
 import dev.multipaxos.wire.Edge;
 import java.util.function.Consumer;
 
-/** What the event loop hears of snapshots. Its thread. */
+/** Snapshot events, handled on the event loop's thread. */
 public interface SnapshotEvents {
 
-    /** {@return who decides about this node's own} */
+    /** {@return the component that manages this node's own snapshots} */
     Snapshots snapshots();
 
-    /** A snapshot came from a member, or one of this node's own can be read again: it is to be restored. */
+    /** Restores a snapshot that was received from a member, or a local one that has become readable again. */
     void onSnapshotReceived(SnapshotStore.Id id);
 
-    /** Something is to be said to a member on the ordinary connection. */
+    /** Sends a message to a member on the regular connection. */
     void onSaid(int to, Edge edge);
 
-    /** The listener is to hear something. */
+    /** Passes an event to the listener. */
     void onNews(Consumer<NodeListener> event);
 }

@@ -16,38 +16,36 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * Serves this node's snapshots to members whose log cannot be filled from anybody's journal. The receiver asks for each
- * part, so that nothing is kept here but an open file and a few questions. All receivers share one rate, in turns.
- *
- * <p>Whoever is being served finds the log behind its snapshot as long as it is heard of, within wide bounds ({@link
- * JournalHold}): it would else return only to need the next snapshot, and so for ever.
- *
- * <p>Owned by the thread of {@link TransferJob}, {@link #lowestNeeded} apart.
+ * Serves this node's snapshots to members that cannot catch up from any journal. The receiver requests each chunk, so
+ * the sender keeps only an open file and a few requests. All receivers share one rate limit and are served round-robin.
+ * <p>The log after a snapshot is retained as long as its receiver stays in contact, within generous limits ({@link
+ * JournalHold}). Otherwise the receiver could finish one snapshot only to need the next, indefinitely.
+ * <p>Owned by the thread of {@link TransferJob}, except for {@link #lowestNeeded}.
  */
 final class SnapshotSender {
     private static final Logger LOG = NodeLog.of(SnapshotSender.class);
 
-    /** A receiver that was not heard of for so long is given up, and the log behind its snapshot may go. */
+    /** The timeout after which a silent receiver is abandoned and the log after its snapshot may be truncated. */
     static final long SILENT_NANOS_MAX = 30_000_000_000L;
-    /** After a part was not taken by the transport, the next attempt waits for so long. */
+    /** The delay before retrying a chunk that the transport rejected. */
     private static final long FULL_PAUSE_NANOS = 20_000_000;
 
     private static final int ASKED_MAX = 16;
     private static final int PART_BYTES_MIN = 1_024;
-    /** A part is no more than what the rate allows in this part of a second. */
+    /** Limits the chunk size so that the rate allows at least this many chunks per second. */
     private static final int PARTS_PER_SECOND_MIN = 8;
 
-    /** What one member is being sent. */
+    /** The transfer to one member. */
     private static final class Sending {
         private final int to;
         private final SnapshotStore.Id id;
         private final ArrayDeque<Edge.SnapshotRequest> asked = new ArrayDeque<>();
-        private SnapshotStore.@Nullable Reader reader; // null once all was read
+        private SnapshotStore.@Nullable Reader reader; // null once the snapshot is no longer being read
         private long heardNanos;
         private long pausedUntilNanos;
-        private long holdsUpTo; // what lies above in the log will be needed
+        private long holdsUpTo; // the receiver needs the log above this slot
         private long sent;
-        private boolean over; // all was sent, or the receiver does without the rest
+        private boolean over; // everything was sent, or the receiver no longer needs the rest
 
         Sending(int to, SnapshotStore.Id id, SnapshotStore.Reader reader, long nowNanos) {
             this.to = to;
@@ -81,15 +79,10 @@ final class SnapshotSender {
     private volatile long[] needed = {}; // the lowest slot of the log that each receiver will need
 
     /**
-     * Begins.
-     *
-     * @param self this node
-     * @param group its group
-     * @param store its snapshots
-     * @param throttle lets through what all receivers together get
-     * @param bytesPerSecond how much that is
-     * @param frameBytesMax what fits into a frame beside its head
-     * @param host the rest of the node
+     * Creates a sender.
+     * @param throttle the rate limiter shared by all receivers
+     * @param bytesPerSecond the rate of that limiter
+     * @param frameBytesMax the capacity of a frame, excluding its header
      */
     SnapshotSender(
             int self,
@@ -108,15 +101,13 @@ final class SnapshotSender {
         this.partBytesMax = (int) Math.min(frameBytesMax, share);
     }
 
-    // ---- what others say
+    // ---- requests
 
-    /**
-     * A member wants slots from here on, of which the journal knows nothing: offers a snapshot that stands for them.
-     */
+    /** Offers a snapshot to a member that requested slots that the journal does not contain. */
     void onMissing(int to, long fromSlot) {
         Sending current = sendings.get(to);
         if (current != null && current.reader != null && current.id.slot() >= fromSlot) {
-            offer(to, current.id); // not a newer one: the receiver would begin again
+            offer(to, current.id); // a newer one would make the receiver start over
             return;
         }
         try {
@@ -132,7 +123,10 @@ final class SnapshotSender {
         }
     }
 
-    /** A witness wants to keep a snapshot that reaches this slot. None is taken for it: there will be one. */
+    /**
+     * Offers a witness a snapshot that covers this slot. None is taken for the witness, because one will be taken
+     * eventually.
+     */
     void onWanted(int to, long fromSlot) {
         try {
             SnapshotStore.Id id = store.onTrial(group);
@@ -151,7 +145,7 @@ final class SnapshotSender {
         host.say(to, new Edge.SnapshotOffer(TransferJob.named(id)));
     }
 
-    /** A member reads the log from here on: what lies below is not needed by it. */
+    /** Records that a member is reading the log from this slot on, and no longer needs earlier slots. */
     void onServed(int to, long fromSlot, long nowNanos) {
         Sending sending = sendings.get(to);
         if (sending != null && fromSlot > sending.id.slot()) {
@@ -233,9 +227,9 @@ final class SnapshotSender {
         host.tell(listener -> listener.snapshotTransferEnded(view, whole));
     }
 
-    // ---- time
+    // ---- timers
 
-    /** Sends what may be sent now, and gives up whom it has not heard of for long. */
+    /** Sends the chunks that the rate limit allows, and abandons receivers that have timed out. */
     void step(long nowNanos) {
         Sending next = next(nowNanos);
         for (int i = 0; i < ASKED_MAX && next != null && throttle.isOpen(nowNanos); i++) {
@@ -258,7 +252,7 @@ final class SnapshotSender {
         return !sending.asked.isEmpty() && nowNanos - sending.pausedUntilNanos >= 0;
     }
 
-    /** Everybody in turn. */
+    /** Selects the next ready receiver, round-robin. */
     private @Nullable Sending next(long nowNanos) {
         Sending first = null;
         for (Sending sending : sendings.values()) {
@@ -276,7 +270,7 @@ final class SnapshotSender {
         SnapshotStore.Reader reader = sending.reader;
         Edge.SnapshotRequest request = sending.asked.element();
         if (reader == null) {
-            sending.asked.clear(); // it reads the log by now
+            sending.asked.clear(); // the receiver is already reading the log
             return;
         }
         Edge.SnapshotChunk part;
@@ -312,7 +306,7 @@ final class SnapshotSender {
         }
     }
 
-    /** {@return when {@link #step} has something to do; {@link Long#MAX_VALUE} if never} */
+    /** {@return when {@link #step} is next due; {@link Long#MAX_VALUE} if never} */
     long dueNanos(long nowNanos) {
         long due = Long.MAX_VALUE;
         for (Sending sending : sendings.values()) {
@@ -324,7 +318,7 @@ final class SnapshotSender {
         return due;
     }
 
-    // ---- others
+    // ---- status
 
     private void publish() {
         needed = sendings.values().stream()
@@ -333,10 +327,8 @@ final class SnapshotSender {
     }
 
     /**
-     * {@return the lowest slot of the log that a receiver will need; {@link Long#MAX_VALUE} if there is none; any
-     * thread}
-     *
-     * @param from those who need a lower one do not matter
+     * {@return the lowest log slot that a receiver will need; {@link Long#MAX_VALUE} if there is none} Any thread.
+     * @param from receivers that need a lower slot are ignored
      */
     public long lowestNeeded(long from) {
         long lowest = Long.MAX_VALUE;
@@ -346,7 +338,7 @@ final class SnapshotSender {
         return lowest;
     }
 
-    /** {@return what is on its way} */
+    /** {@return the transfers in progress} */
     List<SnapshotTransfer> view() {
         List<SnapshotTransfer> views = new ArrayList<>();
         for (Sending sending : sendings.values()) {
@@ -357,7 +349,7 @@ final class SnapshotSender {
         return views;
     }
 
-    /** Lets every snapshot go. */
+    /** Closes all open snapshots. */
     void close() {
         sendings.values().forEach(Sending::close);
     }

@@ -1,12 +1,12 @@
 package dev.multipaxos.runtime.snapshot;
 
 /**
- * Lets so many bytes a second through, on average. What was not used is kept for a fraction of a second; what was used too much is
- * waited for. Not thread-safe.
+ * A token bucket that limits the average bytes per second. Unused capacity accumulates for a fraction of a second, and
+ * an overdraft delays later sends. Not thread-safe.
  */
 public final class Throttle {
 
-    /** Unused room is kept for this part of a second. */
+    /** Unused capacity accumulates for at most {@code 1 / BURSTS_PER_SECOND} seconds. */
     private static final int BURSTS_PER_SECOND = 10;
 
     private static final double NANOS_PER_SECOND = 1_000_000_000;
@@ -15,12 +15,7 @@ public final class Throttle {
     private double room; // bytes; may be negative
     private long filledNanos;
 
-    /**
-     * Makes a throttle that is open.
-     *
-     * @param bytesPerSecond the rate
-     * @param nowNanos now
-     */
+    /** Creates a throttle with a full bucket. */
     public Throttle(long bytesPerSecond, long nowNanos) {
         this.bytesPerSecond = bytesPerSecond;
         this.room = burst();
@@ -36,18 +31,18 @@ public final class Throttle {
         filledNanos = nowNanos;
     }
 
-    /** {@return whether something may go, however large} */
+    /** {@return whether a chunk of any size may be sent now} */
     boolean isOpen(long nowNanos) {
         fill(nowNanos);
         return room > 0;
     }
 
-    /** So many bytes went. */
+    /** Records that bytes were sent. */
     void take(int bytes) {
         room -= bytes;
     }
 
-    /** {@return when something may go} */
+    /** {@return when the next chunk may be sent} */
     long opensNanos(long nowNanos) {
         fill(nowNanos);
         return room > 0 ? nowNanos : nowNanos + 1 + (long) (-room / bytesPerSecond * NANOS_PER_SECOND);

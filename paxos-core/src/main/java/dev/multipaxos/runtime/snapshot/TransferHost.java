@@ -5,25 +5,27 @@ import dev.multipaxos.spi.SnapshotStore;
 import dev.multipaxos.wire.Edge;
 import java.util.function.Consumer;
 
-/** What {@link SnapshotSender} and {@link SnapshotReceiver} ask of the rest of the node. Each returns at once. */
+/** The node services that {@link SnapshotSender} and {@link SnapshotReceiver} use. The methods do not block. */
 interface TransferHost {
 
-    /** Says something to a member; it may be lost. */
+    /** Sends a message to a member. The message may be lost. */
     void say(int to, Edge edge);
 
-    /** Sends a part of a snapshot; false if it was not taken, and is to be sent again a little later. */
+    /** Sends a snapshot chunk. Returns false if the transport rejected it, in which case the caller retries shortly. */
     boolean sendBulk(int to, Edge.SnapshotChunk chunk);
 
     /**
-     * Has a snapshot taken, since a member needs one.
-     *
-     * @param again whether even if there is one of what is executed now: it is damaged
+     * Requests a snapshot because a member needs one.
+     * @param again whether to take it even if a snapshot of the current state exists, because that one is corrupt
      */
     void takeSnapshot(boolean again);
 
-    /** Sets the state machine to a snapshot; {@link TransferJob#installed} or {@link TransferJob#notInstalled} tells the end. */
+    /**
+     * Restores the state machine from a snapshot. The result is reported to {@link TransferJob#installed} or {@link
+     * TransferJob#notInstalled}.
+     */
     void install(SnapshotStore.Id id);
 
-    /** Tells the listener. */
+    /** Notifies the listener. */
     void tell(Consumer<NodeListener> event);
 }

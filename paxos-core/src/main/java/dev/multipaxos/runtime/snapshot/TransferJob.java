@@ -22,17 +22,17 @@ import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
 /**
- * Carries snapshots between this node's disk and other members, in both directions, beside everything else. What finds
- * its queue full is dropped: whoever waits for it asks again.
+ * Transfers snapshots between this node's disk and other members, in both directions and in the background. Messages
+ * are dropped when the queue is full, and the requester retries.
  */
 public final class TransferJob implements Job, LogReader.Transfers {
 
-    /** What is to be done on this thread. */
+    /** A unit of work for this job's thread. */
     private interface Task {
         void run(long nowNanos);
     }
 
-    /** What is to be said on the ordinary connection. */
+    /** A message to send on the regular connection. */
     record Said(int to, Edge edge) implements Mail<SnapshotEvents> {
         @Override
         public void deliverTo(SnapshotEvents loop) {
@@ -40,7 +40,7 @@ public final class TransferJob implements Job, LogReader.Transfers {
         }
     }
 
-    /** What the listener is to hear. */
+    /** An event for the listener. */
     record News(Consumer<NodeListener> event) implements Mail<SnapshotEvents> {
         @Override
         public void deliverTo(SnapshotEvents loop) {
@@ -48,7 +48,7 @@ public final class TransferJob implements Job, LogReader.Transfers {
         }
     }
 
-    /** A snapshot is durable, or can be read again, and is to be restored. */
+    /** A snapshot has become durable, or readable again, and must be restored. */
     record Received(SnapshotStore.Id id) implements Mail<SnapshotEvents> {
         @Override
         public void deliverTo(SnapshotEvents loop) {
@@ -65,7 +65,7 @@ public final class TransferJob implements Job, LogReader.Transfers {
     }
 
     private static final int QUEUE_MAX = 64;
-    /** An operator gets larger parts than a member: each is a connection of its own. */
+    /** An operator receives larger chunks than a member, because each chunk needs its own connection. */
     private static final int COPY_BYTES_MAX = 2 << 20;
 
     private final NodeIdentity identity;
@@ -82,15 +82,11 @@ public final class TransferJob implements Job, LogReader.Transfers {
     private volatile List<SnapshotTransfer> view = List.of();
 
     /**
-     * Begins.
-     *
-     * @param identity who this node is
-     * @param settings what it was told
-     * @param storage knows how far its journal is durable
-     * @param partBytesMax the largest part of a snapshot
-     * @param covered what ends at this slot or before is of no use here
-     * @param mailbox the loop's
-     * @param time the clocks
+     * Creates the job.
+     * @param storage provides the durable journal position
+     * @param partBytesMax the maximum chunk size
+     * @param covered supplies the slot up to which a snapshot is of no use to this node
+     * @param mailbox the event loop's mailbox
      */
     public TransferJob(
             NodeIdentity identity,
@@ -153,7 +149,7 @@ public final class TransferJob implements Job, LogReader.Transfers {
         }
     }
 
-    // ---- what others say; any thread
+    // ---- incoming messages; any thread
 
     public void onOffer(int from, Edge.SnapshotOffer offer, long lowestUseful) {
         offer(now -> receiver.onOffer(from, offer, lowestUseful, now));
@@ -172,10 +168,9 @@ public final class TransferJob implements Job, LogReader.Transfers {
     }
 
     /**
-     * An operator copies a snapshot.
-     *
-     * @param answer is called on this job's thread
-     * @return false if the question was dropped
+     * Queues an operator's request to copy a snapshot.
+     * @param answer receives the response, on this job's thread
+     * @return false if the request was dropped
      */
     public boolean copy(ClientMessage.Operate asked, Consumer<ClientMessage.Operated> answer) {
         return offer(now -> answer.accept(copies.answer(asked, now)));
@@ -183,12 +178,12 @@ public final class TransferJob implements Job, LogReader.Transfers {
 
     @Override
     public void onMissing(int to, long fromSlot) {
-        if (to != identity.node()) { // which looked on its own disk first
+        if (to != identity.node()) { // this node checks its own disk first
             offer(now -> sender.onMissing(to, fromSlot));
         }
     }
 
-    /** A witness needs one that reaches a slot. */
+    /** Handles a witness's request for a snapshot that covers a slot. */
     public void onWanted(int from, long fromSlot) {
         offer(now -> sender.onWanted(from, fromSlot));
     }
@@ -200,12 +195,12 @@ public final class TransferJob implements Job, LogReader.Transfers {
         }
     }
 
-    /** The state machine was set to a snapshot. */
+    /** Reports that the state machine was restored from a snapshot. */
     public void installed(long slot) {
         add(now -> receiver.installed(slot));
     }
 
-    /** The state machine was not set to a snapshot. */
+    /** Reports that the state machine was not restored from a snapshot. */
     public void notInstalled(SnapshotStore.Id id) {
         add(now -> {
             receiver.notInstalled(id, now);
@@ -232,14 +227,14 @@ public final class TransferJob implements Job, LogReader.Transfers {
         }
     }
 
-    /** {@return whether something was said that waits for this job; any thread} */
+    /** {@return whether tasks are queued; any thread} */
     public boolean hasTasks() {
         synchronized (queue) {
             return !queue.isEmpty();
         }
     }
 
-    /** Ends the thread after what it is at. Any thread. */
+    /** Stops the thread after its current work. Any thread. */
     public void finish() {
         synchronized (queue) {
             finished = true;
@@ -249,16 +244,14 @@ public final class TransferJob implements Job, LogReader.Transfers {
     }
 
     /**
-     * {@return the lowest slot of the log that a receiver will need; {@link Long#MAX_VALUE} if there is none; any
-     * thread}
-     *
-     * @param from those who need a lower one do not matter
+     * {@return the lowest log slot that a receiver will need; {@link Long#MAX_VALUE} if there is none} Any thread.
+     * @param from receivers that need a lower slot are ignored
      */
     public long lowestNeeded(long from) {
         return sender.lowestNeeded(from);
     }
 
-    /** {@return what is on its way; any thread} */
+    /** {@return the transfers in progress; any thread} */
     public List<SnapshotTransfer> view() {
         return view;
     }
@@ -291,20 +284,20 @@ public final class TransferJob implements Job, LogReader.Transfers {
         copies.close();
     }
 
-    /** {@return when something is to be done though nobody says anything; {@link Long#MAX_VALUE} if never} */
+    /** {@return when the next timer is due; {@link Long#MAX_VALUE} if there is none} */
     public long dueNanos() {
         long transfers = Math.min(sender.dueNanos(time.nanoTime()), receiver.dueNanos());
         return Math.min(transfers, Math.min(retry.dueNanos(), copies.dueNanos()));
     }
 
-    /** {@return whether something is to be done now} */
+    /** {@return whether a task is queued or a timer is due} */
     public boolean hasWork() {
         synchronized (queue) {
             return !queue.isEmpty() || dueNanos() <= time.nanoTime();
         }
     }
 
-    /** Does it. */
+    /** Runs the queued tasks and the due timers. */
     public void work() {
         List<Task> taken;
         synchronized (queue) {
@@ -322,14 +315,14 @@ public final class TransferJob implements Job, LogReader.Transfers {
         view = List.copyOf(all);
     }
 
-    // ---- what a snapshot is called
+    // ---- snapshot ids
 
-    /** {@return its name on the wire} */
+    /** {@return the wire form of a snapshot id} */
     static Edge.SnapshotId named(SnapshotStore.Id id) {
         return new Edge.SnapshotId(id.slot(), id.bytes(), id.checksum());
     }
 
-    /** {@return what has this name in a group} */
+    /** {@return the store's id for a wire id in a group} */
     static SnapshotStore.Id id(int group, Edge.SnapshotId name) {
         return new SnapshotStore.Id(group, name.slot(), name.bytes(), name.checksum());
     }

@@ -19,8 +19,7 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which hosts and groups there are. Changed by {@link CatalogMachine} on the thread that executes it; any thread may
- * look.
+ * The hosts and groups of a cluster. {@link CatalogMachine} updates it on the apply thread, and any thread may read it.
  */
 public final class Catalog {
 
@@ -28,7 +27,7 @@ public final class Catalog {
     private final Map<Integer, GroupEntry> groups = new ConcurrentSkipListMap<>();
     private final Map<String, GroupEntry> byName = new ConcurrentHashMap<>();
     private final Map<Integer, Integer> staying = new HashMap<>(); // placements, by host
-    private final Map<Integer, Integer> leaving = new ConcurrentHashMap<>(); // likewise
+    private final Map<Integer, Integer> leaving = new ConcurrentHashMap<>(); // placements, by host
     private final Queue<Integer> changed = new ConcurrentLinkedQueue<>();
     private int lastNumber;
 
@@ -38,7 +37,7 @@ public final class Catalog {
         return hosts.get(id);
     }
 
-    /** {@return all hosts that there ever were, ascending} */
+    /** {@return all hosts that have ever existed, ascending} */
     public Collection<HostEntry> hosts() {
         return hosts.values();
     }
@@ -51,7 +50,7 @@ public final class Catalog {
         return byName.get(name);
     }
 
-    /** {@return all groups, the eldest first} */
+    /** {@return all groups, oldest first} */
     public Collection<GroupEntry> groups() {
         return groups.values();
     }
@@ -61,24 +60,24 @@ public final class Catalog {
         return leaving.getOrDefault(host, 0);
     }
 
-    /** {@return how many moves are under way} */
+    /** {@return how many moves are in progress} */
     public int moves() {
         return leaving.values().stream().mapToInt(Integer::intValue).sum();
     }
 
-    /** {@return the id of a group that has come, changed or gone, once for each time; null if there is no more} */
+    /** {@return the id of the next group that was added, changed or removed, once per change; null if there is none} */
     public @Nullable Integer nextChanged() {
         return changed.poll();
     }
 
-    // ---- the thread that executes
+    // ---- apply thread
 
-    /** {@return how many groups each host has once all moves are done, as a copy} */
+    /** {@return a copy of the number of groups per host after all moves complete} */
     Map<Integer, Integer> staying() {
         return new HashMap<>(staying);
     }
 
-    /** {@return whether so many more groups and placements can be given a number} */
+    /** {@return whether {@code count} more numbers are available for groups and placements} */
     boolean hasNumbers(int count) {
         return lastNumber < FoundingRecord.CATALOG - count;
     }
@@ -92,7 +91,7 @@ public final class Catalog {
     }
 
     void put(GroupEntry group) {
-        count(group, 1); // first, so that nobody sees a host without groups that has some
+        count(group, 1); // first, so that a reader never sees zero for a host that has groups
         GroupEntry before = groups.put(group.id(), group);
         byName.put(group.name(), group);
         if (before != null) {
@@ -118,7 +117,9 @@ public final class Catalog {
         return new CatalogCodec.State(lastNumber, List.copyOf(hosts()), List.copyOf(groups()));
     }
 
-    /** Becomes a later state, entry by entry: whoever looks meanwhile must not miss a group that is in both. */
+    /**
+     * Restores a later state entry by entry, so that a concurrent reader never misses a group that is in both states.
+     */
     void restore(CatalogCodec.State state) {
         lastNumber = state.lastNumber();
         Set<Integer> gone = new TreeSet<>(groups.keySet());

@@ -29,8 +29,8 @@ import java.util.Map;
 import java.util.function.Function;
 
 /**
- * The state machine of the {@link Catalog}. It says what shall be; the hosts read that, make it so, and report when it
- * is ({@code docs/internals/hosts.md}).
+ * The state machine of the {@link Catalog}. It holds the desired state. The hosts read that state, carry it out, and
+ * report completion ({@code docs/internals/hosts.md}).
  */
 public final class CatalogMachine implements StateMachine<CatalogCommand, Answer> {
 
@@ -99,8 +99,8 @@ public final class CatalogMachine implements StateMachine<CatalogCommand, Answer
     }
 
     /**
-     * An id has one storage for ever. Another one would found the groups of that host once more, without their
-     * promises.
+     * A host id is permanently bound to one storage. A different storage would bootstrap the host's groups again
+     * without their promises.
      */
     private Answer onAnnounce(HostEntry host) {
         HostEntry known = catalog.host(host.id());
@@ -160,8 +160,8 @@ public final class CatalogMachine implements StateMachine<CatalogCommand, Answer
     }
 
     /**
-     * The name is free once too few members are left to choose anything: they could else go on beside a new group of
-     * that name.
+     * Releases the name only when too few members remain to choose a value. Otherwise they could keep running alongside
+     * a new group of the same name.
      */
     private Answer onEnded(Ended report) {
         GroupEntry group = catalog.group(report.group());
@@ -169,7 +169,7 @@ public final class CatalogMachine implements StateMachine<CatalogCommand, Answer
             List<Placement> left = group.placements().stream()
                     .filter(one -> one.host() != report.host())
                     .toList();
-            // A host that gets the group anew has two placements, which are never members together.
+            // A host that rebuilds its replica has two placements, which are never members at the same time.
             long hosts = left.stream().map(Placement::host).distinct().count();
             if (hosts < group.quorums().phase2()) {
                 catalog.remove(group.id());
@@ -202,7 +202,8 @@ public final class CatalogMachine implements StateMachine<CatalogCommand, Answer
     }
 
     /**
-     * A host that is to get a group anew deletes what it has at once, so the other members must be able to do without.
+     * A host that rebuilds its replica deletes its data immediately, so the other members must form a quorum without
+     * it.
      */
     private static String renewalProblem(GroupEntry group) {
         if (group.quorums().phase1() == group.founders().size()) {
@@ -234,7 +235,7 @@ public final class CatalogMachine implements StateMachine<CatalogCommand, Answer
         return Answer.done(group.id());
     }
 
-    /** All groups of the host find another one, or nothing changes. */
+    /** Changes nothing unless every group on the host can be placed elsewhere. */
     private Answer onRetire(Retire wanted) {
         int from = wanted.host();
         if (catalog.hosts().stream().allMatch(host -> host.retired() || host.id() == from)) {

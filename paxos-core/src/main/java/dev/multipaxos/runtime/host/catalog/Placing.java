@@ -7,12 +7,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
 
-/** Chooses hosts for the groups of one command: of those that are heard, the ones with the fewest groups. */
+/**
+ * Chooses hosts for the groups of one command. Prefers reachable hosts, and among them those with the fewest groups.
+ */
 final class Placing {
 
     private final Catalog catalog;
     private final List<Integer> heard;
-    private final Map<Integer, Integer> groups; // by host, with what this command has planned
+    private final Map<Integer, Integer> groups; // by host, including the moves planned by this command
 
     Placing(Catalog catalog, List<Integer> heard) {
         this.catalog = catalog;
@@ -24,7 +26,7 @@ final class Placing {
         return groups.getOrDefault(host, 0);
     }
 
-    /** {@return the hosts that can take a group of a type, the best first} */
+    /** {@return the hosts that can accept a group of this type, best first} */
     List<Integer> hostsFor(String type) {
         return catalog.hosts().stream()
                 .map(HostEntry::id)
@@ -50,7 +52,7 @@ final class Placing {
         groups.merge(to, 1, Integer::sum);
     }
 
-    /** {@return why a host cannot take a group of a type; empty if it can} */
+    /** {@return why a host cannot accept a group of this type; empty if it can} */
     String problem(int id, String type) {
         HostEntry host = catalog.host(id);
         if (host == null) {
@@ -65,7 +67,7 @@ final class Placing {
                 : "host " + id + " has " + groupsOn(id) + " groups, and takes " + host.groupsMax() + " (groupsMax)";
     }
 
-    /** {@return why the hosts that are not retired cannot, each behind a semicolon} */
+    /** {@return why the non-retired hosts cannot accept the type, each reason preceded by a semicolon} */
     String problems(String type) {
         return catalog.hosts().stream()
                 .filter(host -> !host.retired())

@@ -1,4 +1,4 @@
-/** The catalog: the replicated state that says which hosts and groups there are, and where each group runs. */
+/** The catalog: the replicated state that lists the hosts and groups, and where each group runs. */
 @NullMarked
 package dev.multipaxos.runtime.host.catalog;
 

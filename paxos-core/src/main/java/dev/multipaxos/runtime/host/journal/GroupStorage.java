@@ -18,29 +18,27 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One group's part of a {@link SharedJournal}, as its node sees it. It knows all that the group has said and that
- * touches no slot, so that it can be said again while the group rests, or has stopped.
- *
- * <p>A replay tells votes and choices in their order, and the mark of the chosen prefix behind them, wherever that
- * stands in the journal. So the last record of a slot can be appended again at any time ({@link JournalSweep}).
- *
+ * One group's part of a {@link SharedJournal}, presented to its node as a storage. It keeps all of the group's state
+ * that belongs to no slot, so that this state can be appended again while the group is quiescent or stopped.
+ * <p>Replay delivers votes and chosen values in order, and the mark of the chosen prefix after them, regardless of its
+ * position in the journal. The last record of a slot can therefore be appended again at any time ({@link
+ * JournalSweep}).
  * <p>Thread-safe.
  */
 public final class GroupStorage implements DurableStorage {
 
-    /** The node that runs on it. */
+    /** The node that uses this storage. */
     public interface Owner {
 
         /**
-         * The node is to take a snapshot; it runs {@code then} when it has tried, and told its storage what may go. Any
-         * thread.
+         * Asks the node to take a snapshot. The node runs {@code then} after the attempt, once it has reported to its
+         * storage what may be truncated. Any thread.
          */
         void takeSnapshot(Runnable then);
 
         /**
-         * Makes sure that a snapshot can be restored, before it takes the place of the log.
-         *
-         * @throws StorageException if it cannot
+         * Verifies that a snapshot can be restored, before it replaces the log.
+         * @throws StorageException if the snapshot cannot be restored
          */
         void prove(SnapshotStore.Reader snapshot) throws StorageException;
     }
@@ -62,14 +60,14 @@ public final class GroupStorage implements DurableStorage {
     private Ballot promised = Ballot.ZERO; // not below any vote
     private long chosenUpTo;
     private long installed;
-    private boolean owesInstalled; // the journal does not have that yet
+    private boolean owesInstalled; // installed is not in the journal yet
     private Bytes refusal = Bytes.EMPTY;
     private long top; // the highest slot that any record touches
-    private long topAtSweep; // the same, when the last sweep came by
-    private long obsoleteUpTo; // something durable stands for the log up to here
-    private long trimmedUpTo; // as far as the storage itself knows that
+    private long topAtSweep; // the value of top at the last sweep
+    private long obsoleteUpTo; // a durable snapshot covers the log up to here
+    private long trimmedUpTo; // the truncation point known to the underlying storage
     private long bytesSinceTrim;
-    private long appendedPosition = -1; // the durable end of the journal when the node appended last
+    private long appendedPosition = -1; // the durable end of the journal at the node's last append
     private boolean isOpening = true;
     private boolean isGone;
     private boolean isDamaged;
@@ -85,14 +83,14 @@ public final class GroupStorage implements DurableStorage {
         return number;
     }
 
-    // ---- what the start of the host finds
+    // ---- host recovery
 
     synchronized void foundTrimmed(long upTo) {
         obsoleteUpTo = upTo;
         trimmedUpTo = upTo;
     }
 
-    /** {@return how many more bytes are held for the replay} */
+    /** {@return how many additional bytes are buffered for replay} */
     synchronized long found(int kind, long slot, Bytes body) throws WireException {
         if (kind == RecordCodec.STATE) {
             snapshots.found(StateRecord.decode(body));
@@ -132,9 +130,9 @@ public final class GroupStorage implements DurableStorage {
         }
     }
 
-    // ---- the start of the group
+    // ---- group startup
 
-    /** Says which group it keeps. Before a node opens it. */
+    /** Sets the id of the stored group. Must be called before a node opens the storage. */
     public void keep(int id) {
         group = id;
     }
@@ -144,7 +142,10 @@ public final class GroupStorage implements DurableStorage {
         return journal.identity();
     }
 
-    /** The catalog has vouched for the storage, so the node need not wait until the other founders do. */
+    /**
+     * The catalog has already verified the storage, so the node need not wait for the other initial members to confirm
+     * it.
+     */
     @Override
     public void replay(RecordVisitor visitor) throws StorageException {
         try {
@@ -189,25 +190,25 @@ public final class GroupStorage implements DurableStorage {
         visitor.record(group, RecordCodec.kind(record), 0, 0, RecordCodec.head(record));
     }
 
-    /** Says how the group is called, for messages. */
+    /** Sets the group's name, for use in messages. */
     public void name(String ofGroup) {
         name = ofGroup;
     }
 
-    /** The node has opened it. From now on only the storage thread appends. */
+    /** Records that the node has opened the storage. From now on only the storage thread appends. */
     public synchronized void opened(Owner by) {
         isOpening = false;
         owner = by;
     }
 
-    /** {@return whether a snapshot must be there, since a node that is opening cannot do with the log alone} */
+    /** {@return whether a snapshot must exist, because the node is opening and the log alone is insufficient} */
     synchronized boolean needsSnapshot() {
         return isOpening && obsoleteUpTo > 0;
     }
 
-    // ---- what the node writes
+    // ---- writes by the node
 
-    /** Records of the runtime are left out: the catalog knows who and where the others are. */
+    /** Skips runtime records, because the catalog holds the identities and addresses of the other members. */
     @Override
     public synchronized void append(
             int ofGroup, int kind, long slotFrom, long slotTo, long round, int node, Bytes head, Bytes body)
@@ -221,11 +222,11 @@ public final class GroupStorage implements DurableStorage {
         top = Math.max(top, slotTo);
         if (slotTo == 0) {
             note(decoded(kind, head));
-            // Damage must not take the word that old votes are void and leave a mark that covers them.
+            // Corruption must not destroy the record that voids old votes while leaving a mark that covers them.
             owesInstalled |= isOpening || installed > trimmedUpTo;
         }
         if (isOpening) {
-            return; // all that a start says is how far its snapshot goes
+            return; // during startup, the node only records the slot of its snapshot
         }
         if (owesInstalled) {
             owesInstalled = false;
@@ -247,7 +248,7 @@ public final class GroupStorage implements DurableStorage {
         return write(RecordCodec.kind(record), 0, RecordCodec.head(record), Bytes.EMPTY);
     }
 
-    /** Appends on the storage thread. {@return about how many bytes} */
+    /** Appends a record on the storage thread, and returns its approximate size in bytes. */
     synchronized long write(int kind, long slot, Bytes head, Bytes body) throws StorageException {
         if (!isGone) {
             journal.append(number, kind, slot, slot, promised.round(), promised.node(), head, body);
@@ -255,7 +256,7 @@ public final class GroupStorage implements DurableStorage {
         return 64L + head.length() + body.length();
     }
 
-    /** Keeps a refusal only. What the host must be able to read, the catalog requires for all groups. */
+    /** Stores only a refusal. The catalog records the required feature levels for all groups. */
     @Override
     public synchronized void require(Bytes few) throws StorageException {
         try {
@@ -274,7 +275,7 @@ public final class GroupStorage implements DurableStorage {
         return refusal;
     }
 
-    /** Only notes it: the next sweep tells the storage, for all groups at once. */
+    /** Only records the truncation point. The next sweep passes it to the storage, for all groups together. */
     @Override
     public synchronized void trim(int ofGroup, long upTo, long restatedFrom, long keepBytes) {
         if (upTo > obsoleteUpTo) {
@@ -291,18 +292,18 @@ public final class GroupStorage implements DurableStorage {
 
     // ---- sweeps
 
-    /** {@return the node that runs on it; null if none does} */
+    /** {@return the node that uses this storage; null if none is running} */
     @Nullable
     Owner owner() {
         return owner;
     }
 
-    /** {@return whether a snapshot would free something, and cost less than to append a short log again and again} */
+    /** {@return whether a snapshot would free space and cost less than repeatedly copying a short log} */
     synchronized boolean wantsSnapshot() {
         return top > obsoleteUpTo && (isDamaged || bytesSinceTrim >= Math.min(READ_BYTES, snapshots.fileBytes() / 64));
     }
 
-    /** A part of its log is lost, so nothing but a snapshot can free the segments. */
+    /** Records that part of the log is lost, so that only a snapshot can free its segments. */
     synchronized void cannotBeCopied() {
         if (isDamaged && !hasWarned) {
             hasWarned = true;
@@ -316,10 +317,9 @@ public final class GroupStorage implements DurableStorage {
     }
 
     /**
-     * A sweep comes by.
-     *
-     * @param isUrgent whether the recent past has to go, too
-     * @return the last slot whose records must be appended again, since they hold old segments; 0 if none do
+     * Handles a sweep (compaction) of the shared journal.
+     * @param isUrgent whether recent segments must be freed too
+     * @return the last slot whose records must be copied because they retain old segments; 0 if there is none
      */
     synchronized long pass(boolean isUrgent) {
         boolean holds = !isGone && (isUrgent ? top : topAtSweep) > obsoleteUpTo;
@@ -327,7 +327,7 @@ public final class GroupStorage implements DurableStorage {
         return holds ? top : 0;
     }
 
-    /** Says again all that touches no slot. {@return about how many bytes that were} */
+    /** Appends again all state that belongs to no slot, and returns its approximate size in bytes. */
     synchronized long restate() throws StorageException {
         long bytes = snapshots.restate();
         bytes += promised.equals(Ballot.ZERO) ? 0 : write(new Record.Promised(promised));
@@ -336,7 +336,7 @@ public final class GroupStorage implements DurableStorage {
         return bytes + write(new Record.ChosenUpTo(chosenUpTo));
     }
 
-    /** {@return about how much of the log no snapshot stands for} */
+    /** {@return the approximate size of the log that no snapshot covers} */
     synchronized long logBytes() {
         return bytesSinceTrim;
     }
@@ -349,12 +349,12 @@ public final class GroupStorage implements DurableStorage {
         trimmedUpTo = upTo;
     }
 
-    /** The group has left the host, and its node has stopped. */
+    /** Records that the group has left the host and its node has stopped. */
     synchronized void leave() {
         isGone = true;
     }
 
-    // ---- the rest is the host's
+    // ---- shared with the host
 
     @Override
     public void watch(DamageListener by) {
@@ -397,11 +397,11 @@ public final class GroupStorage implements DurableStorage {
         return journal.space();
     }
 
-    /** The node has stopped. What it has written stays. */
+    /** Detaches the stopped node. Its data is retained. */
     @Override
     public void close() {
         owner = null;
-        held.letGo(); // it may have failed before its replay
+        held.letGo(); // the node may have failed before replay
     }
 
     @Override

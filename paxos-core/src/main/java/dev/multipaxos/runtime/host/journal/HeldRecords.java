@@ -6,9 +6,7 @@ import dev.multipaxos.spi.DurableStorage.RecordVisitor;
 import java.io.IOException;
 import java.util.ArrayList;
 
-/**
- * The votes and choices of one group, and the damage between them, from the start of the host until the group opens.
- */
+/** Buffers one group's votes, chosen values and corrupt ranges from host startup until the group opens. */
 final class HeldRecords {
 
     private static final long OVERHEAD_BYTES = 80;
@@ -28,7 +26,7 @@ final class HeldRecords {
     private long bytes;
     private boolean isWhole = true;
 
-    /** {@return how many more bytes are held} */
+    /** {@return how many additional bytes are buffered} */
     long add(int kind, long slot, Bytes body) {
         if (!isWhole) {
             return 0;
@@ -46,12 +44,12 @@ final class HeldRecords {
         return bytes;
     }
 
-    /** {@return whether all records are here; if not, only the damage is} */
+    /** {@return whether all records are buffered; if not, only the corrupt ranges are} */
     boolean isWhole() {
         return isWhole;
     }
 
-    /** Forgets the records, and takes no more. {@return how many bytes that frees} */
+    /** Discards the records and stops buffering. Returns the number of bytes freed. */
     long letGo() {
         long freed = bytes;
         all.removeIf(held -> !(held instanceof Lost));
@@ -61,7 +59,7 @@ final class HeldRecords {
         return freed;
     }
 
-    /** Tells all in their order, and forgets them. */
+    /** Replays the buffered entries in order, then discards the records. */
     void tell(int group, RecordVisitor visitor) throws IOException {
         for (Held held : all) {
             held.tell(group, visitor);

@@ -7,9 +7,9 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Appends the log of a group again, some slots at a time, so that it holds no old segment. Of each slot only the last
- * record is repeated: whatever a crash leaves of the copy, the last word on every slot stays the same. Owned by the
- * storage thread.
+ * Copies a group's log to the end of the journal, a few slots at a time, so that it no longer retains old segments.
+ * Only the last record of each slot is copied, so each slot's latest state is unchanged even if a crash interrupts the
+ * copy. Owned by the storage thread.
  */
 final class LogCopy implements DurableStorage.RecordVisitor {
 
@@ -37,15 +37,15 @@ final class LogCopy implements DurableStorage.RecordVisitor {
         return next > lastSlot || !isWhole;
     }
 
-    /** {@return whether nothing was lost; a loss has to stay where it is, so that each start finds it} */
+    /** {@return whether no records were lost} A corrupt range must stay in place, so that every restart detects it. */
     boolean isWhole() {
         return isWhole;
     }
 
-    /** Copies the next slots. {@return about how many bytes that were} */
+    /** Copies the next slots, and returns their approximate size in bytes. */
     long step() throws StorageException {
         if (part.hasUnsyncedSlots()) {
-            journal.sync(); // a later vote that is not durable could not be read, and the copy would overrule it
+            journal.sync(); // a later vote that is not durable cannot be read, and the copy would supersede it
         }
         long readTo = journal.read(part.number(), next, lastSlot, GroupStorage.READ_BYTES, this);
         long bytes = 0;

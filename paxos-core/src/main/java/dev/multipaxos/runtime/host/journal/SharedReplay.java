@@ -14,9 +14,9 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the journal once at a start. The catalog executes its records at once. Those of the groups are held until the
- * catalog has said what the groups are; where that takes too much memory, the longest logs are let go, and read once
- * more later.
+ * Reads the shared journal once at startup. The catalog's records are applied immediately. The groups' records are
+ * buffered until the catalog has identified the groups. If that needs too much memory, the longest logs are dropped
+ * from the buffer and read again later.
  */
 final class SharedReplay implements DurableStorage.RecordVisitor {
 
@@ -63,7 +63,7 @@ final class SharedReplay implements DurableStorage.RecordVisitor {
         }
     }
 
-    /** What is left of a group that has gone may lack its promise, and must never run again. */
+    /** The remains of a removed group may lack its promise, so the group must never run again. */
     private @Nullable GroupStorage part(int number) {
         GroupStorage part = journal.parts().get(number);
         if (part != null) {
@@ -91,7 +91,7 @@ final class SharedReplay implements DurableStorage.RecordVisitor {
 
     void finish() throws StorageException {
         for (int number : gone) {
-            journal.storage().snapshots().remove(number); // the last life may not have come to it
+            journal.storage().snapshots().remove(number); // the previous run may have stopped before deleting them
         }
         if (isDamaged) {
             journal.damaged(journal.position());

@@ -1,4 +1,4 @@
-/** The one journal of a host: each group's part of it, small snapshots in it, and how it is kept short. */
+/** The shared journal of a host: each group's part of it, the small snapshots stored in it, and its compaction. */
 @NullMarked
 package dev.multipaxos.runtime.host.journal;
 
