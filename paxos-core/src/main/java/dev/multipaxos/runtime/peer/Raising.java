@@ -226,9 +226,7 @@ public final class Raising {
                     "node {} has {}; the cluster goes on with {} until every member has that: {}",
                     identity.node(),
                     identity.levels(),
-                    agreed.now()
-                            .raisedTo(new Levels(
-                                    Levels.KNOWN, 0, 0, 0)), // only the application's part is raised
+                    agreed.now().raisedTo(new Levels(Levels.KNOWN, 0, 0, 0)), // only the application's part is raised
                     now);
         }
         waitsFor = now;
