@@ -30,9 +30,9 @@ public final class Driver {
         void append(Record record, Ballot promised);
 
         /**
-         * Makes the first {@code ticket} records durable and then calls {@link Driver#durable}, within this call or later.
-         *
-         * @param ticket how many records, counted from the start of this driver
+         * Makes the first {@code ticket} records durable and then calls {@link Driver#durable}, within this call or
+         * later.
+         * @param ticket the number of records, counted from the start of this driver
          */
         void sync(long ticket);
     }

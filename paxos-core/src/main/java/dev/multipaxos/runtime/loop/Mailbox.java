@@ -241,7 +241,7 @@ public final class Mailbox<L> {
         asleep = false;
     }
 
-    /** {@return whether there is something for a turn of the loop} */
+    /** {@return whether the loop was poked or has queued events} */
     public boolean hasMail() {
         return poked || !isEmpty();
     }
