@@ -1,4 +1,7 @@
-/** Pages that show a cluster at work: {@link dev.multipaxos.live.LivePage}, {@link dev.multipaxos.live.RangesPage}. */
+/**
+ * Serves web pages that show a running cluster: {@link dev.multipaxos.live.LivePage} and {@link
+ * dev.multipaxos.live.RangesPage}.
+ */
 module dev.multipaxos.live {
     requires static transitive org.jspecify;
     requires static dev.multipaxos.ranges;

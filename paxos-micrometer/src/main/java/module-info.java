@@ -1,5 +1,5 @@
-/** The metrics of a node for Micrometer: {@link dev.multipaxos.micrometer.PaxosMetrics}. */
-@SuppressWarnings("requires-transitive-automatic") // Micrometer has no module descriptor, but a name that stays
+/** Publishes a node's metrics to Micrometer: {@link dev.multipaxos.micrometer.PaxosMetrics}. */
+@SuppressWarnings("requires-transitive-automatic") // Micrometer has no module descriptor, but its name is stable.
 module dev.multipaxos.micrometer {
     requires static transitive org.jspecify;
     requires transitive dev.multipaxos;

@@ -5,17 +5,16 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Makes calls a second of the counts that ranges tell. Used by one thread at a time. */
+/** Derives requests per second from the counters that ranges report. Used by one thread at a time. */
 final class CallRates {
 
     private Map<Integer, RangeStatus> before = Map.of();
     private long beforeNanos;
 
     /**
-     * Takes the next counts.
-     *
-     * @return the rate since the last counts, by the number of the range. A range is missing if its two counts cannot be
-     *     compared: each host counts for itself, and begins anew when it starts
+     * Records the next sample of the counters.
+     * @return the rate since the previous sample, by range number. A range is omitted if its two samples are not
+     *     comparable: each host has its own counter, which resets on restart
      */
     Map<Integer, Double> next(List<RangeStatus> ranges, long nanos) {
         Map<Integer, Double> rates = new HashMap<>();

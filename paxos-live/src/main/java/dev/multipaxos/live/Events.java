@@ -10,26 +10,25 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 
-/** Remembers the last things that happened to a node, also while nobody looks at the page. Thread-safe. */
+/** Records a node's most recent events, even while the page is not open. Thread-safe. */
 final class Events implements NodeMeter {
     private static final int EVENTS_MAX = 32;
 
     private final PaxosNode<?, ?> node;
-    private final Deque<Map<String, Object>> latest = new ArrayDeque<>(); // the eldest first; guarded by this
+    private final Deque<Map<String, Object>> latest = new ArrayDeque<>(); // oldest first; guarded by this
 
     Events(PaxosNode<?, ?> node) {
         this.node = node;
     }
 
-    /** {@return what happened, the eldest first} */
+    /** {@return the recorded events, oldest first} */
     synchronized List<Map<String, Object>> latest() {
         return List.copyOf(latest);
     }
 
     /**
-     * Remembers something.
-     *
-     * @param shared whether other members say the same in the same words
+     * Records an event.
+     * @param shared whether other members report the same event with the same text
      */
     private synchronized void add(String what, boolean shared) {
         latest.add(Map.of("millis", System.currentTimeMillis(), "what", what, "shared", shared));
@@ -45,7 +44,7 @@ final class Events implements NodeMeter {
             add("node " + status.node() + " knows no leader", false);
         } else if (status.ballot().node() == leader) {
             add("node " + leader + " leads at ballot " + status.ballot(), true);
-        } else { // another campaigns already
+        } else { // another node is already campaigning
             add("node " + status.node() + " follows node " + leader, false);
         }
     }

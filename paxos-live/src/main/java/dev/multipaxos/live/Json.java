@@ -3,7 +3,7 @@ package dev.multipaxos.live;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Writes maps, lists, numbers and texts as JSON. */
+/** Writes maps, lists, numbers and strings as JSON. */
 final class Json {
 
     private Json() {}
@@ -52,7 +52,7 @@ final class Json {
                     || Character.isSurrogate(c)
                     || c == 0x2028
                     || c == 0x2029) {
-                out.append(String.format("\\u%04x", (int) c)); // also half a pair, which has no bytes in UTF-8
+                out.append(String.format("\\u%04x", (int) c)); // UTF-8 cannot encode an unpaired surrogate.
             } else {
                 out.append(c);
             }

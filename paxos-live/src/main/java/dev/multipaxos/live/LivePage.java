@@ -9,15 +9,13 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A page for a browser that shows a cluster at work: the members, who leads, at which ballot, the last slots of each
- * member's log with the votes, and elections as they happen. It can only be looked at, holds no commands, and costs a
- * node nothing but a counter while nobody looks.
- *
- * <p>An address is {@code PORT}, which only this machine reaches, or {@code HOST:PORT}; port 0 is any that is free.
- * Whoever can reach the page can read it: there is no password. A page on {@code localhost} answers only browsers that
- * call it by such a name.
- *
- * <p>Thread-safe. Its threads do not keep a process alive.
+ * Serves a web page that shows a running cluster: the members, the leader and its ballot, the last slots of each
+ * member's log with their votes, and elections as they happen. The page is read-only and does not contain commands.
+ * While no browser has it open, it costs the node only a counter.
+ * <p>An address is {@code PORT}, which is reachable only from this machine, or {@code HOST:PORT}. Port 0 selects any
+ * free port. There is no authentication: any client that can connect can read the page. A page on {@code localhost}
+ * responds only to requests that address it by a local name.
+ * <p>Thread-safe. Its threads do not keep the process alive.
  */
 public final class LivePage implements AutoCloseable {
     private final @Nullable MemberView member;
@@ -41,33 +39,32 @@ public final class LivePage implements AutoCloseable {
     }
 
     /**
-     * Shows a node, and what the pages of other members say.
-     *
-     * @param node a node of this process. Close the page before it, or after
-     * @param address where to listen, such as {@code 8081}
-     * @param others the addresses of the other members' pages; what they do not say themselves is shown as hearsay
-     * @return the page, which answers now
-     * @throws IllegalArgumentException if an address cannot be read
-     * @throws UncheckedIOException if it cannot listen there
+     * Starts a page that shows a node and the state reported by the pages of other members.
+     * @param node a node in this process; the page may be closed before or after it
+     * @param address the listen address, such as {@code 8081}
+     * @param others the addresses of the other members' pages; state that a member does not report itself is shown as
+     *     second-hand
+     * @return the running page
+     * @throws IllegalArgumentException if an address is malformed
+     * @throws UncheckedIOException if the page cannot listen on the address
      */
     public static LivePage of(PaxosNode<?, ?> node, String address, String... others) {
         return new LivePage(Objects.requireNonNull(node, "node"), address, others);
     }
 
     /**
-     * Shows what the pages of members say, from a process without a node.
-     *
-     * @param address where to listen, such as {@code 8080}
+     * Starts a page that shows the state reported by the members' pages, in a process without a node.
+     * @param address the listen address, such as {@code 8080}
      * @param members the addresses of the members' pages
-     * @return the page, which answers now
-     * @throws IllegalArgumentException if an address cannot be read
-     * @throws UncheckedIOException if it cannot listen there
+     * @return the running page
+     * @throws IllegalArgumentException if an address is malformed
+     * @throws UncheckedIOException if the page cannot listen on the address
      */
     public static LivePage ofMembers(String address, String... members) {
         return new LivePage(null, address, members);
     }
 
-    /** {@return what to open in a browser} */
+    /** {@return the URI to open in a browser} */
     public URI address() {
         return server.address();
     }
@@ -75,15 +72,15 @@ public final class LivePage implements AutoCloseable {
     private PageServer.@Nullable Reply find(String path) {
         return switch (path) {
             case "/" -> new PageServer.Reply(200, "text/html", page);
-            case "/member" -> member == null ? null : json(Json.of(member.look())); // what other pages ask for
+            case "/member" -> member == null ? null : json(Json.of(member.look())); // polled by other pages
             case "/cluster" -> json(cluster());
             default -> null;
         };
     }
 
-    /** What every member says, as its own text: one that cannot be read spoils nothing else. */
+    /** Embeds each member's report as a separate string, so that a malformed one does not affect the others. */
     private String cluster() {
-        OtherPages.Asked asked = others.ask(); // they answer while this node is looked at
+        OtherPages.Asked asked = others.ask(); // The requests run while this node's state is read.
         List<OtherPages.Said> own =
                 member == null ? List.of() : List.of(new OtherPages.Said("", Json.of(member.look()), ""));
         return Json.of(Stream.concat(own.stream(), asked.answers().stream())
@@ -95,7 +92,7 @@ public final class LivePage implements AutoCloseable {
         return new PageServer.Reply(200, "application/json", text);
     }
 
-    /** Ends the page at once, whoever looks at it. The node goes on. */
+    /** Stops the page immediately, even if browsers are connected. The node keeps running. */
     @Override
     public void close() {
         server.close();

@@ -11,7 +11,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
-/** What one node says of itself, as maps and lists. Thread-safe. */
+/** Reports the state of one node as maps and lists. Thread-safe. */
 final class MemberView implements AutoCloseable {
     private static final int SLOTS = 64;
     private static final long PATIENCE_MILLIS = 500;
@@ -27,7 +27,7 @@ final class MemberView implements AutoCloseable {
     }
 
     Map<String, Object> look() {
-        List<Map<String, Object>> slots = slots(); // first: the status is then no older
+        List<Map<String, Object>> slots = slots(); // Read first, so that the status is at least as recent.
         NodeStatus status = node.status();
         Map<String, Object> fields = new LinkedHashMap<>();
         fields.put("node", status.node());
@@ -51,7 +51,7 @@ final class MemberView implements AutoCloseable {
         return fields;
     }
 
-    /** The last slots; none if the node has stopped, or has no time for this. */
+    /** Returns the last slots, or none if the node has stopped or does not respond in time. */
     private List<Map<String, Object>> slots() {
         try {
             return node.lastSlots(SLOTS).get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS).stream()

@@ -13,24 +13,24 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What the ranges said last. Asking them may take as long as the client's deadline, so a look never waits for it: it
- * only has a thread ask again, one at a time. Without looks nothing is asked. Thread-safe; all state is guarded by
- * this.
+ * Caches the most recent status of the ranges. A query may take as long as the client's timeout, so {@link #look} never
+ * waits: it only starts a background refresh, one at a time. No query is sent unless it is called. Thread-safe; all
+ * state is guarded by this.
  */
 final class RangeSurvey implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(RangeSurvey.class);
     private static final long PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    /** After so long without a look, a rate would tell more of the past than of the present. */
+    /** After this long without a poll, the previous sample is too old to give a current rate. */
     private static final long UNWATCHED_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     private final Supplier<List<RangeStatus>> status;
     private final LongSupplier nanos;
     private final CallRates rates = new CallRates();
 
-    private List<Map<String, @Nullable Object>> ranges = List.of(); // empty until the first answer
-    private long rangesNanos; // when they were asked for
-    private String problem = ""; // why the last question has failed
+    private List<Map<String, @Nullable Object>> ranges = List.of(); // empty until the first response
+    private long rangesNanos; // when they were requested
+    private String problem = ""; // why the last query failed
     private @Nullable Thread asker;
     private long askedNanos;
     private long endedNanos;
@@ -42,7 +42,7 @@ final class RangeSurvey implements AutoCloseable {
         this.endedNanos = nanos.getAsLong() - PAUSE_NANOS;
     }
 
-    /** {@return what is known, for {@link Json}} */
+    /** {@return the cached status, for {@link Json}} */
     synchronized Map<String, Object> look() {
         long now = nanos.getAsLong();
         if (asker == null && !closed && now - endedNanos >= PAUSE_NANOS) {
@@ -75,7 +75,7 @@ final class RangeSurvey implements AutoCloseable {
         }
     }
 
-    /** The counts are taken to be of the moment of the question: it is only the silent ranges that take long. */
+    /** Dates the counters to the start of the query, because only unresponsive ranges make a query slow. */
     private synchronized void answered(List<RangeStatus> answer) {
         Map<Integer, Double> perSecond = rates.next(answer, askedNanos);
         ranges = answer.stream()
@@ -112,7 +112,7 @@ final class RangeSurvey implements AutoCloseable {
         return fields;
     }
 
-    /** Gives up the question that is open, and asks no other. */
+    /** Interrupts the pending query and prevents further ones. */
     @Override
     public synchronized void close() {
         closed = true;

@@ -10,14 +10,12 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A page for a browser that shows ranges at work: where each begins, which hosts have it and which leads it, its calls
- * and bytes, and splits as they happen. It can only be looked at. While somebody looks it calls {@link Ranges#status}
- * at most once a second, and otherwise never. It needs {@code paxos-ranges}, which this module does not bring along.
- *
- * <p>Addresses are those of {@link LivePage}, and there is no password either. The page shows no values, but the key at
- * which each range begins.
- *
- * <p>Thread-safe. Its threads do not keep a process alive.
+ * Serves a read-only web page that shows the ranges: the start key, hosts, leader, requests and size of each, and
+ * splits as they happen. The page calls {@link Ranges#status} at most once per second, and only while a browser has it
+ * open. It requires {@code paxos-ranges}, which is not a transitive dependency of this module.
+ * <p>Addresses have the same form as for {@link LivePage}, and there is no authentication either. The page shows no
+ * values, but it does show the start key of each range.
+ * <p>Thread-safe. Its threads do not keep the process alive.
  */
 public final class RangesPage implements AutoCloseable {
     private final String page = PageServer.resource("ranges.html");
@@ -30,21 +28,20 @@ public final class RangesPage implements AutoCloseable {
     }
 
     /**
-     * Shows the ranges that a client reaches.
-     *
-     * @param client a client, which the application may use as well. Close the page before it, or after
-     * @param address where to listen, such as {@code 8080}
-     * @return the page, which answers now
-     * @throws IllegalArgumentException if the address cannot be read
-     * @throws UncheckedIOException if it cannot listen there
+     * Starts a page that shows the ranges that a client is connected to.
+     * @param client a client, which the application may also use; the page may be closed before or after it
+     * @param address the listen address, such as {@code 8080}
+     * @return the running page
+     * @throws IllegalArgumentException if the address is malformed
+     * @throws UncheckedIOException if the page cannot listen on the address
      */
-    @SuppressWarnings("exports") // with "requires transitive", nobody could compile against this module without ranges
+    @SuppressWarnings("exports") // "requires transitive" would make every user of this module compile with ranges.
     public static RangesPage of(Ranges client, String address) {
         Objects.requireNonNull(client, "client");
         return new RangesPage(client::status, Objects.requireNonNull(address, "address"));
     }
 
-    /** {@return what to open in a browser} */
+    /** {@return the URI to open in a browser} */
     public URI address() {
         return server.address();
     }
@@ -57,7 +54,7 @@ public final class RangesPage implements AutoCloseable {
         };
     }
 
-    /** Ends the page at once, whoever looks at it. The client goes on. */
+    /** Stops the page immediately, even if browsers are connected. The client keeps running. */
     @Override
     public void close() {
         server.close();

@@ -1,4 +1,4 @@
-/** A page that shows a cluster at work; {@code docs/guide/live-page.md} explains it. */
+/** Web pages that show a running cluster. See {@code docs/guide/live-page.md}. */
 @NullMarked
 package dev.multipaxos.live;
 

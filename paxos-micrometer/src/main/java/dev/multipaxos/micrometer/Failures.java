@@ -7,10 +7,10 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Counts failed calls by what they failed with. */
+/** Counts failed requests by exception type. */
 final class Failures {
 
-    /** What a call of the application may end with; the page {@code docs/guide/errors.md} says what each means. */
+    /** The exceptions that an application's request can fail with; {@code docs/guide/errors.md} explains each. */
     private static final List<Class<? extends PaxosException>> KINDS = List.of(
             PaxosException.Overloaded.class,
             PaxosException.DiskFull.class,
@@ -21,8 +21,8 @@ final class Failures {
             PaxosException.SnapshotFailed.class,
             PaxosException.NodeStopped.class);
 
-    private final Map<Class<?>, Counter> counters = new HashMap<>(); // does not change
-    private final Counter others; // what a query threw, for instance
+    private final Map<Class<?>, Counter> counters = new HashMap<>(); // not modified after construction
+    private final Counter others; // for example, exceptions thrown by a query
 
     Failures(Series series, String name, Tags tags) {
         KINDS.forEach(kind -> counters.put(kind, counter(series, name, tags.and("reason", kind.getSimpleName()))));

@@ -14,33 +14,30 @@ import java.util.Map;
 import java.util.Objects;
 
 /**
- * Brings what a host does into Micrometer: {@code new HostMetrics(host).bindTo(registry)}. The page
- * {@code docs/guide/metrics.md} lists the metrics. Each has the host's id as the tag {@code member}. Work is counted by
- * the type of its group, so their number does not grow with that of the groups.
- *
- * <p>A host that has stopped is still seen, until this is closed or another with the same tags takes its place.
- * Thread-safe.
+ * Publishes a host's metrics to Micrometer: {@code new HostMetrics(host).bindTo(registry)}. The page {@code
+ * docs/guide/metrics.md} lists the metrics. Each has the host's id as the tag {@code member}. Operations are counted
+ * per group type, so the number of metrics does not grow with the number of groups.
+ * <p>The metrics of a stopped host remain registered until this object is closed or another host with the same tags
+ * replaces it. Thread-safe.
  */
 public final class HostMetrics implements MeterBinder, AutoCloseable {
 
     private final PaxosHost host;
     private final Tags tags;
-    private final List<Runnable> ends = new ArrayList<>(); // It is guarded by this.
+    private final List<Runnable> ends = new ArrayList<>(); // guarded by this
 
     /**
-     * Describes the metrics of a host.
-     *
-     * @param host the host, which runs
+     * Creates the metrics of a host.
+     * @param host a running host
      */
     public HostMetrics(PaxosHost host) {
         this(host, List.of());
     }
 
     /**
-     * Describes the metrics of a host, with tags of the application's own.
-     *
-     * @param host the host, which runs
-     * @param tags are on each metric, too; needed where hosts of several clusters share a registry
+     * Creates the metrics of a host, with additional tags.
+     * @param host a running host
+     * @param tags added to every metric; required if hosts of several clusters share a registry
      */
     public HostMetrics(PaxosHost host, Iterable<Tag> tags) {
         this.host = Objects.requireNonNull(host, "host");
@@ -48,9 +45,8 @@ public final class HostMetrics implements MeterBinder, AutoCloseable {
     }
 
     /**
-     * Measures the host for a registry from now on; there may be several.
-     *
-     * @param registry gets the metrics; what it throws is let through, and leaves no metric behind
+     * Registers the metrics and starts recording them. May be called for several registries.
+     * @param registry the registry; if it throws, the exception propagates and no metric remains registered
      */
     @Override
     public synchronized void bindTo(MeterRegistry registry) {
@@ -70,7 +66,7 @@ public final class HostMetrics implements MeterBinder, AutoCloseable {
         });
     }
 
-    /** Takes the metrics out of every registry, and measures no more. The host goes on. */
+    /** Removes the metrics from every registry and stops recording. The host keeps running. */
     @Override
     public synchronized void close() {
         ends.forEach(Runnable::run);

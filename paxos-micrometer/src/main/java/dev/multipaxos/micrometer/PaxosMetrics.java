@@ -11,12 +11,11 @@ import java.util.List;
 import java.util.Objects;
 
 /**
- * Brings what a node does into Micrometer: {@code new PaxosMetrics(node).bindTo(registry)}. The page {@code
+ * Publishes a node's metrics to Micrometer: {@code new PaxosMetrics(node).bindTo(registry)}. The page {@code
  * docs/guide/metrics.md} lists the metrics. Each has the tags {@code group} and {@code member}, so nodes of one cluster
  * may share a registry.
- *
- * <p>A node that has stopped or was closed is still seen, as stopped, until this is closed or another node with the
- * same tags takes its place: after a restart within one process nothing needs to be done. Thread-safe.
+ * <p>A stopped or closed node is reported as stopped until this object is closed or another node with the same tags
+ * replaces it, so a restart within one process needs no cleanup. Thread-safe.
  */
 public final class PaxosMetrics implements MeterBinder, AutoCloseable {
 
@@ -25,32 +24,29 @@ public final class PaxosMetrics implements MeterBinder, AutoCloseable {
     private final List<Counts> bound = new ArrayList<>(); // guarded by this
 
     /**
-     * Describes the metrics of a node.
-     *
-     * @param node the node, which runs
+     * Creates the metrics of a node.
+     * @param node a running node
      */
     public PaxosMetrics(PaxosNode<?, ?> node) {
         this(node, List.of());
     }
 
     /**
-     * Describes the metrics of a node, with tags of the application's own.
-     *
-     * @param node the node, which runs
-     * @param tags are on each metric, too; needed where nodes of several clusters share a registry
+     * Creates the metrics of a node, with additional tags.
+     * @param node a running node
+     * @param tags added to every metric; required if nodes of several clusters share a registry
      */
     public PaxosMetrics(PaxosNode<?, ?> node, Iterable<Tag> tags) {
         this.node = Objects.requireNonNull(node, "node");
         NodeStatus status = node.status();
-        // Not "node": where Prometheus finds its targets in Kubernetes, that often is the machine.
+        // The tag is not "node", which often names the machine when Prometheus discovers targets in Kubernetes.
         this.tags = Tags.of("group", Integer.toString(status.group()), "member", Integer.toString(status.node()))
                 .and(tags);
     }
 
     /**
-     * Measures the node for a registry from now on; there may be several.
-     *
-     * @param registry gets the metrics; what it throws is let through, and leaves no metric behind
+     * Registers the metrics and starts recording them. May be called for several registries.
+     * @param registry the registry; if it throws, the exception propagates and no metric remains registered
      */
     @Override
     public synchronized void bindTo(MeterRegistry registry) {
@@ -59,13 +55,13 @@ public final class PaxosMetrics implements MeterBinder, AutoCloseable {
             Counts counts = new Counts(node, series);
             bound.add(counts);
             counts.begin();
-        } catch (RuntimeException e) { // the registry has another idea of such a metric, for instance
+        } catch (RuntimeException e) { // For example, the registry has a conflicting metric of the same name.
             series.end();
             throw e;
         }
     }
 
-    /** Takes the metrics out of every registry, and measures no more. The node goes on. */
+    /** Removes the metrics from every registry and stops recording. The node keeps running. */
     @Override
     public synchronized void close() {
         bound.forEach(Counts::end);

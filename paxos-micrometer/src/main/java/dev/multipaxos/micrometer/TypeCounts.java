@@ -7,7 +7,7 @@ import io.micrometer.core.instrument.Tags;
 import io.micrometer.core.instrument.Timer;
 import java.util.concurrent.TimeUnit;
 
-/** What all groups of one type do on a host, counted in a registry. Thread-safe. */
+/** Records the operations of all groups of one type on a host in a registry. Thread-safe. */
 final class TypeCounts implements NodeMeter {
 
     private final Failures failures;

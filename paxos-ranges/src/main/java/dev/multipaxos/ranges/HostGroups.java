@@ -23,7 +23,7 @@ import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The groups of real hosts, and the time and chance of this process. Thread-safe. */
+/** Implements {@link Groups} with real hosts and this process's clock and random numbers. Thread-safe. */
 final class HostGroups implements Groups, AutoCloseable {
 
     static final Duration DEADLINE = Duration.ofSeconds(10);
@@ -38,14 +38,17 @@ final class HostGroups implements Groups, AutoCloseable {
     });
     private final Set<CompletableFuture<Void>> sleeping = ConcurrentHashMap.newKeySet();
 
-    /** Processes that start in the same instant must not name their transactions alike. */
+    /** Seeded securely, so that processes that start at the same instant generate different transaction ids. */
     private final SplittableRandom random = new SplittableRandom(new SecureRandom().nextLong());
 
     HostGroups(HostClient hosts) {
         this.hosts = hosts;
     }
 
-    /** A clock without a bound adds nothing to that of the hosts. One with a bound is kept in use, and so narrow. */
+    /**
+     * Creates a caller. An unbounded clock is ignored because it is no better than the hosts' clock. A bounded clock is
+     * read periodically to keep its interval narrow.
+     */
     Caller caller(IntervalClock clock, Duration deadline) {
         if (clock.isBounded()) {
             repeat(clock::now, Duration.ofSeconds(1));
@@ -81,7 +84,7 @@ final class HostGroups implements Groups, AutoCloseable {
     }
 
     @Override
-    @SuppressWarnings("CollectionUndefinedEquality") // A future is equal to itself alone, as is wanted.
+    @SuppressWarnings("CollectionUndefinedEquality") // Futures are deliberately compared by identity.
     public CompletableFuture<Void> sleep(long nanos) {
         CompletableFuture<Void> slept = new CompletableFuture<>();
         sleeping.add(slept);
@@ -93,7 +96,7 @@ final class HostGroups implements Groups, AutoCloseable {
         return slept.whenComplete((nothing, failure) -> sleeping.remove(slept));
     }
 
-    /** Runs a task again and again until this is closed. */
+    /** Runs a task periodically until this object is closed. */
     void repeat(Runnable task, Duration pause) {
         Runnable guarded = () -> {
             try {

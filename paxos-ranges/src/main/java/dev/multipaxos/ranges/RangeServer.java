@@ -16,11 +16,10 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A {@link PaxosHost} that keeps ranges. The servers of a cluster create the directory and the first range by
- * themselves; each then looks after the ranges that it leads, and splits and merges them. Applications call them with
- * {@link Ranges}, also from the same process. {@code docs/guide/ranges.md} has the rest.
- *
- * <p>All methods may be called from any thread, and none but {@link #close} waits.
+ * A {@link PaxosHost} that stores ranges. The servers of a cluster create the directory and the first range
+ * automatically. Each server then maintains, splits and merges the ranges that it leads. Applications access the
+ * servers through {@link Ranges}, from the same process or another. See {@code docs/guide/ranges.md}.
+ * <p>All methods may be called from any thread. Only {@link #close} blocks.
  */
 public final class RangeServer implements AutoCloseable {
 
@@ -35,40 +34,39 @@ public final class RangeServer implements AutoCloseable {
     }
 
     /**
-     * Begins to describe a server.
-     *
-     * @param host describes its host, but for the types of ranges, which are added; it may have other types, too
+     * Creates a builder for a server.
+     * @param host the configuration of the server's host; the group types for ranges are added to any that it already
+     *     has
      * @return a builder
      */
     public static Builder on(PaxosHost.Builder host) {
         return new Builder(Objects.requireNonNull(host, "host"));
     }
 
-    /** {@return its host, for the status, and for {@link PaxosHost#spread} and {@link PaxosHost#retire}} */
+    /** {@return the server's host, for its status and for {@link PaxosHost#spread} and {@link PaxosHost#retire}} */
     public PaxosHost host() {
         return host;
     }
 
     /**
-     * Moves a range from one host to another, under load. May be called on any server.
-     *
-     * @param range its number, as {@link Ranges#status} tells it
-     * @param from one of its hosts, dead or alive
-     * @param to a host that it is not on
+     * Moves a replica of a range to another host while the range serves requests. May be called on any server.
+     * @param range the range number, as reported by {@link Ranges#status}
+     * @param from a host that has a replica of the range; it may be down
+     * @param to a host that has no replica of the range
      * @return as {@link dev.multipaxos.PaxosGroup#move}
      */
     public CompletableFuture<Void> move(int range, int from, int to) {
         return host.group(types.ranges, GroupNames.of(range)).move(from, to);
     }
 
-    /** Stops the server and its host. Whoever leads its ranges next goes on with what it has begun. */
+    /** Stops the server and its host. The next leaders of its ranges resume any unfinished maintenance. */
     @Override
     public void close() {
         groups.close();
         host.close();
     }
 
-    /** Describes a server. All servers of a cluster should have the same settings. It is for one thread at a time. */
+    /** Configures a server. All servers of a cluster should have the same settings. Not thread-safe. */
     public static final class Builder {
 
         private static final int VALUE_BYTES_MIN = 1 << 20;
@@ -88,9 +86,8 @@ public final class RangeServer implements AutoCloseable {
         }
 
         /**
-         * Changes the clock, which clients borrow; {@link IntervalClock#hybrid} unless called. Views keep the promise
-         * of a bound only once all servers have one.
-         *
+         * Sets the clock, from which clients also get the time. The default is {@link IntervalClock#hybrid}. Views
+         * provide the guarantee of a bounded clock only once all servers have one.
          * @param clock the clock
          * @return this
          */
@@ -100,10 +97,9 @@ public final class RangeServer implements AutoCloseable {
         }
 
         /**
-         * Says how the server calls the hosts if they have TLS. It does so as a client, which must be allowed to
-         * propose and to read.
-         *
-         * @param tls who that client is, and whom it believes
+         * Sets the TLS configuration with which the server connects to hosts that use TLS. The server connects as a
+         * client, which must be authorized to propose and to read.
+         * @param tls that client's identity and trusted certificates
          * @return this
          */
         public Builder tls(Tls tls) {
@@ -112,9 +108,8 @@ public final class RangeServer implements AutoCloseable {
         }
 
         /**
-         * Changes on how many hosts the directory and each new range run; on three unless called, or on all if there
-         * are fewer.
-         *
+         * Sets the number of replicas of the directory and of each new range. The default is three, or the number of
+         * hosts if there are fewer.
          * @param replicas 1 to 9
          * @return this
          */
@@ -124,10 +119,9 @@ public final class RangeServer implements AutoCloseable {
         }
 
         /**
-         * Changes above which size a range splits; 64 MiB unless called. Two neighbours merge only below a quarter of
-         * it. Larger ranges are fewer, and their snapshots and splits hold them up for longer.
-         *
-         * @param bytes of the heap, as {@link RangeStatus#bytes} counts them; at least 4 KiB
+         * Sets the size above which a range splits. The default is 64 MiB. Two adjacent ranges merge only below a
+         * quarter of this size. A larger size means fewer ranges, but snapshots and splits delay each range for longer.
+         * @param bytes heap usage, as counted by {@link RangeStatus#bytes}; at least 4 KiB
          * @return this
          */
         public Builder splitBytes(long bytes) {
@@ -136,11 +130,10 @@ public final class RangeServer implements AutoCloseable {
         }
 
         /**
-         * Changes under which load a range splits; 20,000 calls a second for a minute unless called. Two neighbours
-         * merge only below a tenth of that rate.
-         *
-         * @param callsPerSecond reads and commits at the range's leader; positive
-         * @param lasting for how long without a break; positive
+         * Sets the load at which a range splits. The default is 20,000 requests per second for one minute. Two adjacent
+         * ranges merge only below a tenth of this rate.
+         * @param callsPerSecond reads and commits per second at the range's leader; positive
+         * @param lasting how long the load must be sustained; positive
          * @return this
          */
         public Builder splitLoad(long callsPerSecond, Duration lasting) {
@@ -150,9 +143,8 @@ public final class RangeServer implements AutoCloseable {
         }
 
         /**
-         * Changes for how long two small neighbours must have been quiet before they merge; 10 minutes unless called.
-         *
-         * @param quiet the time, positive
+         * Sets how long two small adjacent ranges must have low load before they merge. The default is 10 minutes.
+         * @param quiet the duration; positive
          * @return this
          */
         public Builder mergeAfter(Duration quiet) {
@@ -161,12 +153,11 @@ public final class RangeServer implements AutoCloseable {
         }
 
         /**
-         * Starts the host, and the server on it.
-         *
+         * Starts the host and the server.
          * @return the running server, which keeps its process alive until it is closed
-         * @throws PaxosException.InvalidConfiguration if anything that was given makes no sense
+         * @throws PaxosException.InvalidConfiguration if a setting is invalid
          * @throws PaxosException.StartFailed as {@link PaxosHost.Builder#start}
-         * @throws IllegalStateException if it was called before, since the host's builder has its types then
+         * @throws IllegalStateException if called a second time, because the host's builder already has the group types
          */
         public RangeServer start() {
             check();
@@ -190,7 +181,7 @@ public final class RangeServer implements AutoCloseable {
             return new RangeServer(started, groups, types);
         }
 
-        /** A transfer whose piece is refused could neither go on nor back. */
+        /** A transfer whose chunk is rejected as too large could neither finish nor roll back. */
         private static void checkLimits(Limits limits) {
             if (limits.valueBytes() < VALUE_BYTES_MIN) {
                 throw new PaxosException.InvalidConfiguration(List.of("Limits.valueBytes " + limits.valueBytes()

@@ -8,19 +8,20 @@ import java.util.List;
 import java.util.Objects;
 
 /**
- * How a range is, as its leader says, or another of its hosts if it has none. Later versions may tell more.
- *
- * @param range its number, which never returns
- * @param start its lowest key for people, as {@code table/key}, in hex where that is no text; empty for the first range
- * @param pinned whether {@link Ranges#split} has put it there
- * @param answers false if none of its hosts has answered; then all that follows is zero or empty
- * @param hosts where it runs, ascending
- * @param leader the host that leads it; 0 if none does, and then it takes no commits
- * @param bytes about how much of the heap it takes on each host, with the versions of the last minute
- * @param calls how many reads and commits it has had since it was opened on the leader's host
- * @param held how many transactions hold keys in it; it counts up to 1,024
- * @param decided how many of its commits other ranges have yet to finish; likewise
- * @param transferring whether it is splitting or merging
+ * The status of a range, as reported by its leader, or by another replica if it has no leader. Later versions may add
+ * components.
+ * @param range the range number, which is never reused
+ * @param start the lowest key in human-readable form, {@code table/key}, in hex if it is not text; empty for the first
+ *     range
+ * @param pinned whether {@link Ranges#split} set the start key
+ * @param answers false if none of the range's hosts responded; all following components are then zero or empty
+ * @param hosts the hosts of its replicas, in ascending order
+ * @param leader the leader's host; 0 if there is no leader, in which case the range accepts no commits
+ * @param bytes the approximate heap usage on each host, including the versions of the last minute
+ * @param calls the number of reads and commits since the range was opened on the leader's host
+ * @param held the number of transactions that hold keys in the range, capped at 1,024
+ * @param decided the number of its commits that other ranges have yet to finish, capped at 1,024
+ * @param transferring whether the range is splitting or merging
  */
 public record RangeStatus(
         int range,

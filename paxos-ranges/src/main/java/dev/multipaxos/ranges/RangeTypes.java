@@ -15,14 +15,14 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** The two types of groups of one server, and how upkeep reaches them on its host. Thread-safe. */
+/** Defines a server's two group types and gives maintenance access to their groups on the host. Thread-safe. */
 final class RangeTypes {
 
     final GroupType<DirectoryMachine, Request, Answer> directory;
     final GroupType<RangeMachine, Request, Answer> ranges;
-    private final int replicas; // 0 leaves it to the host
+    private final int replicas; // 0 selects the host's default
 
-    /** State machines are made while the host starts, before it is known here. */
+    /** Null while the host starts, which is when the first state machines are created. */
     private volatile @Nullable PaxosHost started;
 
     RangeTypes(IntervalClock clock, int replicas) {

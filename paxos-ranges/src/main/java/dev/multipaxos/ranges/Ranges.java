@@ -22,22 +22,21 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A client of a sorted map that {@link RangeServer}s keep in many groups. Transactions over any of its keys are
- * strictly serializable, whatever the clocks say. {@code docs/guide/ranges.md} has the rest.
- *
- * <p><b>Threads.</b> One client serves any number of threads. Each call waits for its result, and runs the function
- * that it is given on the calling thread. An interrupt ends the call with one of the failures below, and stays set.
- *
- * <p><b>Failures</b> are {@link RangesException}s and {@link PaxosException}s. Nothing was written unless
- * {@link PaxosException#mayHaveBeenApplied} says so; then the transaction takes effect as a whole or not at all.
- * Within a transaction, any other read or write of the same client throws {@link IllegalStateException}.
+ * A client of a sorted map that {@link RangeServer}s store in many groups. Transactions over any keys are strictly
+ * serializable, regardless of clock accuracy. See {@code docs/guide/ranges.md}.
+ * <p><b>Threads.</b> One client serves any number of threads. Each call blocks until it has a result, and runs the
+ * given function on the calling thread. An interrupt ends the call with one of the failures below, and the interrupt
+ * status stays set.
+ * <p><b>Failures</b> are {@link RangesException}s and {@link PaxosException}s. Nothing was written unless {@link
+ * PaxosException#mayHaveBeenApplied} returns true; in that case the transaction takes effect atomically or not at all.
+ * Within a transaction, any other read or write through the same client throws {@link IllegalStateException}.
  */
 public final class Ranges implements AutoCloseable {
 
-    /** The longest key, in bytes as its codec makes them. */
+    /** The maximum size of an encoded key, in bytes. */
     public static final int KEY_BYTES_MAX = 4 << 10;
 
-    /** The longest value, in bytes as its codec makes them. */
+    /** The maximum size of an encoded value, in bytes. */
     public static final int VALUE_BYTES_MAX = 256 << 10;
 
     private static final Duration BORDER_DEADLINE = Duration.ofMinutes(5);
@@ -55,11 +54,10 @@ public final class Ranges implements AutoCloseable {
     }
 
     /**
-     * Starts a client with the default settings. It connects by itself; calls wait for that.
-     *
-     * @param servers some of the hosts, {@code host:port} each
+     * Starts a client with the default settings. It connects in the background, and calls wait for the connection.
+     * @param servers the addresses of some of the hosts, each as {@code host:port}
      * @return the client
-     * @throws PaxosException.InvalidConfiguration if an address cannot be read, or there is none
+     * @throws PaxosException.InvalidConfiguration if an address is malformed or none is given
      */
     public static Ranges connect(String... servers) {
         return builder().servers(servers).start();
@@ -71,31 +69,29 @@ public final class Ranges implements AutoCloseable {
     }
 
     /**
-     * Names a table. That sends nothing: a table is there as soon as it has a key.
-     *
-     * @param name its name; letter case counts
-     * @param keys how keys become bytes. Keys are equal and ordered as their unsigned bytes are
-     * @param values how values become bytes
-     * @param <K> keys
-     * @param <V> values
+     * Returns a handle to a table. No request is sent: a table exists as soon as it has a key.
+     * @param name the table name, which is case-sensitive
+     * @param keys the key codec; keys are compared and ordered by their encoded, unsigned bytes
+     * @param values the value codec
+     * @param <K> the key type
+     * @param <V> the value type
      * @return the table
-     * @throws IllegalArgumentException if the name is empty, has more than 255 bytes of UTF-8, or has control
-     *     characters or spaces at its ends
+     * @throws IllegalArgumentException if the name is empty, is longer than 255 bytes of UTF-8, contains control
+     *     characters, or starts or ends with a space
      */
     public <K, V> Table<K, V> table(String name, Codec<K> keys, Codec<V> values) {
         return new Table<>(this, name, keys, values);
     }
 
     /**
-     * Runs a function as a transaction, and again from its beginning whenever another transaction was in the way. So it
-     * must have no other effects. An attempt that is bound to fail may see values that do not fit together: what the
-     * function returns or throws then is dropped. What it throws otherwise is thrown here, and nothing is written.
-     *
-     * @param work reads and writes; at most 1,000,000 bytes in all, and at most 10,000 keys by scans
-     * @param <T> its result
-     * @return what the attempt that has committed has returned
+     * Runs a function as a transaction and retries it from the start after each conflict, so the function must have no
+     * side effects. An attempt that is going to fail may read inconsistent values; its result or exception is then
+     * discarded. Any other exception from the function propagates to the caller, and nothing is written.
+     * @param work reads and writes at most 1,000,000 bytes in total, and scans at most 10,000 keys
+     * @param <T> the result type
+     * @return the result of the attempt that committed
      * @throws RangesException.Conflict if no attempt has committed by the deadline
-     * @throws IllegalStateException if it is called within a transaction
+     * @throws IllegalStateException if called within a transaction
      */
     public <T extends @Nullable Object> T transact(Function<? super Transaction, ? extends T> work) {
         Objects.requireNonNull(work, "work");
@@ -108,7 +104,7 @@ public final class Ranges implements AutoCloseable {
         }
     }
 
-    /** What bypasses a transaction would be written again with each attempt, or read without being certified. */
+    /** A write that bypassed the transaction would repeat with each attempt, and a read would not be certified. */
     void checkOutsideTransaction() {
         if (isInTransaction.get()) {
             throw new IllegalStateException("this call would be no part of the transaction that it is made in: read"
@@ -123,7 +119,8 @@ public final class Ranges implements AutoCloseable {
                 result = new Transaction(this, steps).run(work);
             } catch (PaxosException e) {
                 throw e;
-            } catch (Exception | AssertionError | StackOverflowError e) { // Other languages throw checked ones, too.
+            // Other JVM languages also throw checked ones.
+            } catch (Exception | AssertionError | StackOverflowError e) {
                 if (fitsTogether(steps, e)) {
                     throw e;
                 }
@@ -146,27 +143,27 @@ public final class Ranges implements AutoCloseable {
     }
 
     /**
-     * Reads one snapshot of all ranges. It hinders no writer, and the function runs once. It holds all that this client
-     * has written or seen; with a clock that has a bound, all that any client has.
-     *
-     * @param work reads, for up to 60 s
-     * @param <T> its result
-     * @return what it has returned
-     * @throws RangesException.TooOld if it reads for longer, or while 32 MiB of a range are overwritten
+     * Reads a consistent snapshot of all ranges. The view does not block writers, and the function runs once. The
+     * snapshot includes everything that this client has written or read; with a bounded clock, everything that any
+     * client has.
+     * @param work reads for up to 60 s
+     * @param <T> the result type
+     * @return the function's result
+     * @throws RangesException.TooOld if the function reads for longer, or 32 MiB of a range are overwritten meanwhile
      */
     public <T extends @Nullable Object> T view(Function<? super View, ? extends T> work) {
         return view(client.view(), work);
     }
 
     /**
-     * Reads one snapshot of all ranges that may be old, from the nearest copy of each. It may lack this client's own
-     * writes. With {@link IntervalClock#hybrid} the age is off by as much as the hosts' clocks differ.
-     *
-     * @param maxAge how old it may be; more than 30 s count as 30 s
-     * @param work reads, until the snapshot is 60 s old
-     * @param <T> its result
-     * @return what it has returned
-     * @throws RangesException.TooOld if it reads for longer, or while 32 MiB of a range are overwritten
+     * Reads a consistent, possibly stale snapshot of all ranges from the nearest replica of each. The snapshot may lack
+     * this client's own writes. With {@link IntervalClock#hybrid}, the age is inaccurate by up to the clock skew
+     * between the hosts.
+     * @param maxAge the maximum staleness, capped at 30 s
+     * @param work reads until the snapshot is 60 s old
+     * @param <T> the result type
+     * @return the function's result
+     * @throws RangesException.TooOld if the function reads for longer, or 32 MiB of a range are overwritten meanwhile
      * @throws IllegalArgumentException if the age is negative
      */
     public <T extends @Nullable Object> T view(Duration maxAge, Function<? super View, ? extends T> work) {
@@ -189,20 +186,22 @@ public final class Ranges implements AutoCloseable {
         return result;
     }
 
-    /** {@return all ranges in the order of their keys} It asks each, and waits until the deadline for a silent one. */
+    /**
+     * {@return the status of all ranges, in key order} Queries each range, and waits until the deadline for one that
+     * does not respond.
+     */
     public List<RangeStatus> status() {
         return await(borders::describe, false).stream().map(RangeStatus::of).toList();
     }
 
     /**
-     * Has a range begin at a key, under load. The border stays until {@link #merge} takes it away. It is harmless to
-     * repeat.
-     *
+     * Splits a range at a key while it serves requests. The boundary remains until {@link #merge} removes it. This
+     * operation is idempotent.
      * @param table the key's table
      * @param key the lowest key of the upper range; it need not have a value
-     * @param <K> keys
-     * @throws PaxosException.OutcomeUnknown if it takes more than five minutes or the hosts have no room, and may still
-     *     happen
+     * @param <K> the key type
+     * @throws PaxosException.OutcomeUnknown if the split takes more than five minutes or the hosts lack capacity; it
+     *     may still happen
      */
     public <K> void split(Table<K, ?> table, K key) {
         ByteString border = table.of(this).key(key);
@@ -210,20 +209,20 @@ public final class Ranges implements AutoCloseable {
     }
 
     /**
-     * Merges the range that begins at a key into the one below, under load. If none begins there, nothing happens.
-     *
+     * Merges the range that starts at a key into the preceding range while both serve requests. Does nothing if no
+     * range starts at the key.
      * @param table the key's table
      * @param key the lowest key of the upper range
-     * @param <K> keys
-     * @throws PaxosException.OutcomeUnknown if it takes more than five minutes or the hosts have no room, and may still
-     *     happen
+     * @param <K> the key type
+     * @throws PaxosException.OutcomeUnknown if the merge takes more than five minutes or the hosts lack capacity; it
+     *     may still happen
      */
     public <K> void merge(Table<K, ?> table, K key) {
         ByteString border = table.of(this).key(key);
         await(() -> borders.merge(border, BORDER_DEADLINE), true);
     }
 
-    /** Begins a step and waits for it. A thread that is interrupted already begins nothing. */
+    /** Starts an asynchronous step and waits for it. Starts nothing if the thread is already interrupted. */
     <T> T await(Supplier<CompletableFuture<T>> step, boolean mayWrite) {
         groups.checkOpen();
         if (Thread.currentThread().isInterrupted()) {
@@ -245,8 +244,8 @@ public final class Ranges implements AutoCloseable {
     }
 
     /**
-     * Fails the calls that are open, and ends the client's threads and connections, within a second. What its commits
-     * still hold then, the hosts let go of. Does nothing when called again.
+     * Fails pending calls and stops the client's threads and connections, within one second. The hosts release any keys
+     * that its commits still hold. This method is idempotent.
      */
     @Override
     public void close() {
@@ -257,7 +256,7 @@ public final class Ranges implements AutoCloseable {
         groups.close();
     }
 
-    /** Describes a client; {@link #servers} must be given. It is for one thread at a time. */
+    /** Configures a client; {@link #servers} is required. Not thread-safe. */
     public static final class Builder {
 
         private final HostClient.Builder hosts = HostClient.builder();
@@ -267,9 +266,8 @@ public final class Ranges implements AutoCloseable {
         private Builder() {}
 
         /**
-         * Says whom to ask first. Some of the hosts are enough; the client learns of the others.
-         *
-         * @param servers {@code host:port} each
+         * Sets the hosts to contact first. A subset is enough, because the client discovers the others.
+         * @param servers the addresses, each as {@code host:port}
          * @return this
          */
         public Builder servers(String... servers) {
@@ -278,10 +276,9 @@ public final class Ranges implements AutoCloseable {
         }
 
         /**
-         * Changes how long the client waits for one answer, and for how long a transaction or a read begins new
-         * attempts; 10 s unless called. Below 3 s a call may fail over keys that a dead client holds.
-         *
-         * @param deadline the deadline, positive
+         * Sets the timeout for one request, which is also how long a transaction or read keeps retrying. The default is
+         * 10 s. With less than 3 s, a call may fail on keys that a crashed client still holds.
+         * @param deadline the timeout; positive
          * @return this
          */
         public Builder deadline(Duration deadline) {
@@ -290,9 +287,8 @@ public final class Ranges implements AutoCloseable {
         }
 
         /**
-         * Has the client use TLS; without unless called.
-         *
-         * @param tls who the client is, and whom it believes
+         * Enables TLS, which is off by default.
+         * @param tls the client's identity and trusted certificates
          * @return this
          */
         public Builder tls(Tls tls) {
@@ -301,9 +297,8 @@ public final class Ranges implements AutoCloseable {
         }
 
         /**
-         * Gives the client a clock with a bound, which spares it asking a host for the time. Do so only if the hosts
-         * have one, too. Unless called, or with a clock without a bound, the client uses that of the hosts.
-         *
+         * Sets a bounded clock, which saves the client from requesting the time from a host. Use it only if the hosts
+         * also have bounded clocks. By default, or if the clock is unbounded, the client uses the hosts' clock.
          * @param clock the clock
          * @return this
          */
@@ -313,10 +308,9 @@ public final class Ranges implements AutoCloseable {
         }
 
         /**
-         * Starts the client. It connects by itself; calls wait for that.
-         *
+         * Starts the client. It connects in the background, and calls wait for the connection.
          * @return the running client
-         * @throws PaxosException.InvalidConfiguration if anything that was given makes no sense, naming all of it
+         * @throws PaxosException.InvalidConfiguration if any settings are invalid; the message lists all of them
          */
         public Ranges start() {
             HostGroups groups = new HostGroups(hosts.deadline(deadline).start());

@@ -2,7 +2,7 @@ package dev.multipaxos.ranges;
 
 import dev.multipaxos.PaxosException;
 
-/** How a transaction or a view can fail, besides with a {@link PaxosException}. Nothing was written. */
+/** A failure of a transaction or view, other than a {@link PaxosException}. Nothing was written. */
 public abstract sealed class RangesException extends RuntimeException {
 
     private static final long serialVersionUID = 1;
@@ -11,42 +11,42 @@ public abstract sealed class RangesException extends RuntimeException {
         super(message);
     }
 
-    /** Other transactions were in the way of every attempt until the deadline. It can be run again. */
+    /** Every attempt until the deadline conflicted with other transactions. The transaction can be retried. */
     public static final class Conflict extends RangesException {
         private static final long serialVersionUID = 1;
 
         /**
          * Reports a conflict.
-         *
-         * @param message at which key the last one was
+         * @param message names the key of the last conflict
          */
         public Conflict(String message) {
             super(message);
         }
     }
 
-    /** A view's versions are gone: it is 60 s old, or 32 MiB were overwritten in a range since. Go on in another. */
+    /**
+     * The versions that a view needs have been garbage-collected: the view is 60 s old, or 32 MiB of a range have been
+     * overwritten since its snapshot. Continue in a new view.
+     */
     public static final class TooOld extends RangesException {
         private static final long serialVersionUID = 1;
 
         /**
-         * Reports a view that has lasted too long.
-         *
-         * @param message both times
+         * Reports a view that has expired.
+         * @param message gives the time of the view and the time of the range
          */
         public TooOld(String message) {
             super(message);
         }
     }
 
-    /** A clock with a bound cannot tell the time, or is far from the other clocks. */
+    /** A bounded clock cannot provide the time, or differs too much from the other clocks. */
     public static final class WrongClock extends RangesException {
         private static final long serialVersionUID = 1;
 
         /**
          * Reports a clock that cannot be used.
-         *
-         * @param message what it says, and what to do
+         * @param message gives the clock's reading and the remedy
          */
         public WrongClock(String message) {
             super(message);

@@ -12,21 +12,20 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keys with their values, in the order of the keys' bytes. Neither may be null. Tables only keep keys apart: one
- * transaction can use several, and a range may hold parts of several. Threads and failures are those of {@link Ranges}.
- *
- * @param <K> keys
- * @param <V> values
+ * A map whose keys are ordered by their encoded bytes. Keys and values must not be null. A table is only a key
+ * namespace: one transaction can use several tables, and a range may hold parts of several. See {@link Ranges} for
+ * threading and failures.
+ * @param <K> the key type
+ * @param <V> the value type
  */
 public final class Table<K, V> {
 
     /**
      * A key and its value.
-     *
      * @param key the key
      * @param value its value
-     * @param <K> keys
-     * @param <V> values
+     * @param <K> the key type
+     * @param <V> the value type
      */
     public record Entry<K, V>(K key, V value) {}
 
@@ -38,7 +37,7 @@ public final class Table<K, V> {
     private final Codec<K> keys;
     private final Codec<V> values;
 
-    /** Each key begins with the table's name and a zero byte, which no name has. */
+    /** Each key is prefixed with the table name and a zero byte, which no name contains. */
     final Span span;
 
     final @Nullable Cache cache;
@@ -56,7 +55,7 @@ public final class Table<K, V> {
         this.cache = cache;
     }
 
-    /** Names are compared as they are, so what cannot be seen in one is refused. */
+    /** Names are compared exactly, so invisible characters are rejected. */
     private static String checkName(String name) {
         int bytes = Bytes.utf8(Objects.requireNonNull(name, "name")).length();
         if (bytes == 0 || bytes > NAME_BYTES_MAX) {
@@ -75,19 +74,18 @@ public final class Table<K, V> {
         return name;
     }
 
-    /** {@return its name} */
+    /** {@return the table name} */
     public String name() {
         return name;
     }
 
     /**
-     * Reads a key by itself. It sees every transaction that was acknowledged before; if the table is {@link #cached},
-     * those of the last moments may be missing.
-     *
+     * Reads a key outside a transaction. The read sees every previously acknowledged transaction, except that a {@link
+     * #cached} table may miss the most recent ones.
      * @param key the key
-     * @return its value; empty if it has none
+     * @return the value, or empty if the key has none
      * @throws IllegalArgumentException if the key is longer than {@link Ranges#KEY_BYTES_MAX}
-     * @throws IllegalStateException if it is called within a transaction
+     * @throws IllegalStateException if called within a transaction
      */
     public Optional<V> get(K key) {
         ranges.checkOutsideTransaction();
@@ -99,12 +97,11 @@ public final class Table<K, V> {
     }
 
     /**
-     * Writes a key, as a transaction by itself.
-     *
+     * Writes a key in its own transaction.
      * @param key the key
      * @param value its value
      * @throws IllegalArgumentException as {@link Transaction#put}
-     * @throws IllegalStateException if it is called within a transaction
+     * @throws IllegalStateException if called within a transaction
      */
     public void put(K key, V value) {
         ranges.transact(tx -> {
@@ -114,10 +111,9 @@ public final class Table<K, V> {
     }
 
     /**
-     * Deletes a key, as a transaction by itself. If it has no value, that stays so.
-     *
+     * Deletes a key in its own transaction. The key need not exist.
      * @param key the key
-     * @throws IllegalStateException if it is called within a transaction
+     * @throws IllegalStateException if called within a transaction
      */
     public void delete(K key) {
         ranges.transact(tx -> {
@@ -127,24 +123,21 @@ public final class Table<K, V> {
     }
 
     /**
-     * Gives the table a cache of 16 MiB, as {@link #cached(Duration, long)} does.
-     *
-     * @param maxAge how old a value of {@link #get} may be
-     * @return the same table, with a new cache: keep it
+     * Returns this table with a 16 MiB cache; see {@link #cached(Duration, long)}.
+     * @param maxAge the maximum staleness of a value returned by {@link #get}
+     * @return a handle to the same table with a new cache; keep it and reuse it
      */
     public Table<K, V> cached(Duration maxAge) {
         return cached(maxAge, CACHE_BYTES);
     }
 
     /**
-     * Gives the table a cache in this process. {@link #get} answers from it, with every transaction that was
-     * acknowledged more than {@code maxAge} before, and with those that have written through this very object. A
-     * transaction reads from it, too: a stale value costs it another attempt, and never makes its commit wrong. Scans
-     * and views pass it by.
-     *
-     * @param maxAge how old a value of {@link #get} may be, by this process's monotonic clock
-     * @param bytesMax about how much of the heap it may take; what was used longest ago goes first
-     * @return the same table, with a new cache: keep it
+     * Returns this table with an in-process cache. {@link #get} reads from the cache, and sees every transaction that
+     * was acknowledged more than {@code maxAge} earlier or that wrote through the returned object. Transactions also
+     * read from the cache: a stale value causes a retry, never an incorrect commit. Scans and views bypass the cache.
+     * @param maxAge the maximum staleness of a value returned by {@link #get}, by this process's monotonic clock
+     * @param bytesMax the approximate maximum heap usage; the least recently used entries are evicted first
+     * @return a handle to the same table with a new cache; keep it and reuse it
      * @throws IllegalArgumentException if the age or the size is not positive
      */
     public Table<K, V> cached(Duration maxAge, long bytesMax) {
@@ -155,7 +148,7 @@ public final class Table<K, V> {
         return new Table<>(ranges, name, keys, values, new Cache(ranges.client, maxAge, bytesMax));
     }
 
-    /** {@return this table, if it is of that client} */
+    /** {@return this table, after checking that it belongs to the given client} */
     Table<K, V> of(Ranges client) {
         if (!client.equals(ranges)) {
             throw new IllegalArgumentException(

@@ -7,8 +7,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One attempt of {@link Ranges#transact}. Its writes stay in this process until the function returns, and its own reads
- * see them. A scan sees those that were made before it began, and may or may not see later ones.
+ * One attempt of {@link Ranges#transact}. Writes are buffered in this process until the function returns, and the
+ * transaction's own reads see them. A scan sees the writes made before it started, and may or may not see later ones.
  */
 public final class Transaction extends View {
 
@@ -36,14 +36,13 @@ public final class Transaction extends View {
 
     /**
      * Writes a key.
-     *
-     * @param table its table
+     * @param table the key's table
      * @param key the key
-     * @param value its value, which is encoded at once
-     * @param <K> keys
-     * @param <V> values
-     * @throws IllegalArgumentException if the key is longer than {@link Ranges#KEY_BYTES_MAX}, the value longer than
-     *     {@link Ranges#VALUE_BYTES_MAX}, or the transaction gets larger than 1,000,000 bytes
+     * @param value the value, which is encoded immediately
+     * @param <K> the key type
+     * @param <V> the value type
+     * @throws IllegalArgumentException if the key is longer than {@link Ranges#KEY_BYTES_MAX}, the value is longer than
+     *     {@link Ranges#VALUE_BYTES_MAX}, or the transaction exceeds 1,000,000 bytes
      */
     public <K, V> void put(Table<K, V> table, K key, V value) {
         checkUsable();
@@ -51,11 +50,10 @@ public final class Transaction extends View {
     }
 
     /**
-     * Deletes a key. If it has no value, that stays so.
-     *
-     * @param table its table
+     * Deletes a key. The key need not exist.
+     * @param table the key's table
      * @param key the key
-     * @param <K> keys
+     * @param <K> the key type
      * @throws IllegalArgumentException as {@link #put}
      */
     public <K> void delete(Table<K, ?> table, K key) {

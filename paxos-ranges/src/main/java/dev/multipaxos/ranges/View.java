@@ -15,13 +15,13 @@ import java.util.stream.StreamSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads tables within {@link Ranges#view} or {@link Ranges#transact}. It and its streams are for the thread that runs
- * the function, and end when that returns; used otherwise they throw {@link IllegalStateException}. Other failures are
- * those of {@link Ranges}.
+ * Reads tables within {@link Ranges#view} or {@link Ranges#transact}. A view and its streams may be used only by the
+ * thread that runs the function, and only until the function returns; otherwise they throw {@link
+ * IllegalStateException}. See {@link Ranges} for other failures.
  */
 public sealed class View permits Transaction {
 
-    // A scan that ends early should have read little, and a long one should need few calls.
+    // Pages grow, so that a short scan reads little and a long scan needs few requests.
     private static final int FIRST_PAGE = 16;
     private static final int PAGE_MAX = 4_096;
 
@@ -37,12 +37,11 @@ public sealed class View permits Transaction {
 
     /**
      * Reads a key.
-     *
-     * @param table its table
+     * @param table the key's table
      * @param key the key
-     * @param <K> keys
-     * @param <V> values
-     * @return its value; empty if it has none
+     * @param <K> the key type
+     * @param <V> the value type
+     * @return the value, or empty if the key has none
      * @throws IllegalArgumentException if the key is longer than {@link Ranges#KEY_BYTES_MAX}
      */
     public <K, V> Optional<V> get(Table<K, V> table, K key) {
@@ -51,24 +50,22 @@ public sealed class View permits Transaction {
     }
 
     /**
-     * Reads a whole table.
-     *
+     * Scans an entire table.
      * @param table the table
-     * @param <K> keys
-     * @param <V> values
-     * @return its entries in the order of the keys' bytes, which are fetched page by page as they are taken
+     * @param <K> the key type
+     * @param <V> the value type
+     * @return the entries in the order of the encoded keys, fetched page by page as the stream is consumed
      */
     public <K, V> Stream<Table.Entry<K, V>> scan(Table<K, V> table) {
         return stream(table, table.span);
     }
 
     /**
-     * Reads a table from a key on.
-     *
+     * Scans a table from a key to its end.
      * @param table the table
-     * @param from the lowest key that may be read
-     * @param <K> keys
-     * @param <V> values
+     * @param from the start key, inclusive
+     * @param <K> the key type
+     * @param <V> the value type
      * @return as {@link #scan(Table)}
      */
     public <K, V> Stream<Table.Entry<K, V>> scan(Table<K, V> table, K from) {
@@ -76,15 +73,14 @@ public sealed class View permits Transaction {
     }
 
     /**
-     * Reads a part of a table.
-     *
+     * Scans the keys of a table between two bounds.
      * @param table the table
-     * @param from the lowest key that may be read
-     * @param to the lowest key that is not read any more
-     * @param <K> keys
-     * @param <V> values
+     * @param from the start key, inclusive
+     * @param to the end key, exclusive
+     * @param <K> the key type
+     * @param <V> the value type
      * @return as {@link #scan(Table)}
-     * @throws IllegalArgumentException if {@code from} is above {@code to}
+     * @throws IllegalArgumentException if {@code from} is greater than {@code to}
      */
     public <K, V> Stream<Table.Entry<K, V>> scan(Table<K, V> table, K from, K to) {
         Span keys = new Span(table.key(from), table.key(to));
@@ -116,7 +112,7 @@ public sealed class View permits Transaction {
         hasEnded = true;
     }
 
-    /** The versions of a span. It never splits, so no other thread reads. */
+    /** Iterates over the versions in a span. It never splits, so no other thread reads. */
     private final class Pages implements Spliterator<Version> {
         private Span rest;
         private Iterator<Version> page = Collections.emptyIterator();

@@ -4,51 +4,48 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs statements inside a transaction. Arguments stand in place of each {@code ?}: whole numbers, floating-point
- * numbers, booleans (1 and 0), texts, {@code byte[]} and null. Write values so, and not into the statement: then a text
- * is never taken for SQL, and SQLite prepares each statement once.
- *
- * <p>Valid while the transaction runs, and on its thread only.
+ * Runs statements inside a transaction. Each {@code ?} is bound to an argument: an integer, a floating-point number, a
+ * boolean (1 or 0), a string, a {@code byte[]} or null. Pass values as arguments instead of embedding them in the
+ * statement. This prevents SQL injection and lets SQLite prepare each statement once.
+ * <p>An instance is valid only while the transaction runs, and only on its thread.
  */
 public interface Sql {
 
     /**
-     * Asks for rows: {@code SELECT}, {@code VALUES}, {@code WITH}, or a change with {@code RETURNING}.
-     *
+     * Runs a statement that returns rows: {@code SELECT}, {@code VALUES}, {@code WITH}, or a write with {@code
+     * RETURNING}.
      * @param sql one statement
-     * @param arguments what stands in place of each {@code ?}
+     * @param arguments the value for each {@code ?}
      * @return all rows
-     * @throws SqlException if it cannot be carried out
+     * @throws SqlException if the statement fails
      */
     List<SqlRow> query(String sql, @Nullable Object... arguments);
 
     /**
-     * Asks for one whole number.
-     *
+     * Runs a query that returns one integer.
      * @param sql a query for one row of one column
-     * @param arguments what stands in place of each {@code ?}
-     * @return the number
-     * @throws SqlException if it cannot be carried out, or finds anything else
+     * @param arguments the value for each {@code ?}
+     * @return the integer
+     * @throws SqlException if the query fails or returns anything else
      */
     long queryLong(String sql, @Nullable Object... arguments);
 
     /**
-     * Changes rows.
-     *
+     * Runs a statement that modifies rows.
      * @param sql one {@code INSERT}, {@code REPLACE}, {@code UPDATE} or {@code DELETE}
-     * @param arguments what stands in place of each {@code ?}
-     * @return how many rows it changed
-     * @throws SqlException.Constraint if a constraint does not hold; the statement has had no effect, and the
-     *     transaction may go on
-     * @throws SqlException if it cannot be carried out
+     * @param arguments the value for each {@code ?}
+     * @return the number of changed rows
+     * @throws SqlException.Constraint if a constraint is violated; the statement has no effect, and the transaction may
+     *     continue
+     * @throws SqlException if the statement fails
      */
     long update(String sql, @Nullable Object... arguments);
 
     /**
-     * Has the transaction run again if anybody changes anything in a table before it takes effect. For what it has only
-     * read: that somebody else is on call, for instance. Rows that it writes need no such care.
-     *
-     * @param table the table's name
+     * Makes the transaction retry if another transaction changes the table before this one commits. Use it for data
+     * that the transaction only reads, such as a check that another person is on call. Rows that the transaction writes
+     * are checked automatically.
+     * @param table the table name
      * @throws SqlException.Failed if there is no such table
      */
     void relyOn(String table);

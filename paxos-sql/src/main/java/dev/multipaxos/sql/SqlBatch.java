@@ -5,21 +5,20 @@ import dev.multipaxos.sql.proto.SqlProto.Statement;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Statements that take effect together or not at all, for those who are no members: {@code new
+ * A list of statements that take effect atomically, for clients that are not members: {@code new
  * SqlBatch().update("UPDATE account SET balance = balance - ? WHERE id = ? AND balance >= ?", 100, 7,
  * 100).expectRows(1).update(…)}. Not thread-safe.
  */
 public final class SqlBatch {
     private final Rehearse.Builder statements = Rehearse.newBuilder();
 
-    /** Makes an empty one. */
+    /** Creates an empty batch. */
     public SqlBatch() {}
 
     /**
-     * Adds a change.
-     *
+     * Adds a statement that modifies rows.
      * @param sql one {@code INSERT}, {@code REPLACE}, {@code UPDATE} or {@code DELETE}
-     * @param arguments what stands in place of each {@code ?}, as in {@link Sql}
+     * @param arguments the value for each {@code ?}, as in {@link Sql}
      * @return this
      */
     public SqlBatch update(String sql, @Nullable Object... arguments) {
@@ -27,10 +26,9 @@ public final class SqlBatch {
     }
 
     /**
-     * Adds a query, which sees what the statements before it have changed.
-     *
+     * Adds a query, which sees the changes of the preceding statements.
      * @param sql as in {@link Sql#query}
-     * @param arguments what stands in place of each {@code ?}, as in {@link Sql}
+     * @param arguments the value for each {@code ?}, as in {@link Sql}
      * @return this
      */
     public SqlBatch query(String sql, @Nullable Object... arguments) {
@@ -46,10 +44,8 @@ public final class SqlBatch {
     }
 
     /**
-     * Says how many rows the statement before must change, or find. If it is another number, nothing of the batch takes
-     * effect.
-     *
-     * @param rows the number
+     * Sets how many rows the preceding statement must change or return. If the number differs, the batch has no effect.
+     * @param rows the expected number of rows
      * @return this
      * @throws IllegalStateException if there is no statement yet
      */

@@ -12,8 +12,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Uses a {@link SqlDatabase} from a process that is no member. All methods may be called from any thread, and wait for
- * their result.
+ * Accesses a {@link SqlDatabase} from a process that is not a member. All methods may be called from any thread, and
+ * block until they have a result.
  */
 public final class SqlClient implements AutoCloseable {
     private final PaxosClient<Request, Answer> client;
@@ -26,21 +26,19 @@ public final class SqlClient implements AutoCloseable {
 
     /**
      * Starts a client.
-     *
-     * @param servers addresses of some members, {@code host:port} each; it learns of the others
+     * @param servers the addresses of some members, each as {@code host:port}; the client discovers the others
      * @return the running client
-     * @throws dev.multipaxos.PaxosException.InvalidConfiguration if an address makes no sense
+     * @throws dev.multipaxos.PaxosException.InvalidConfiguration if an address is invalid
      */
     public static SqlClient connect(String... servers) {
         return connect(settings -> settings.servers(servers));
     }
 
     /**
-     * Starts a client with other settings than those by default, TLS for instance.
-     *
-     * @param settings changes the builder; must name {@link PaxosClient.Builder#servers servers}
+     * Starts a client with custom settings, such as TLS.
+     * @param settings configures the builder; must set {@link PaxosClient.Builder#servers servers}
      * @return the running client
-     * @throws dev.multipaxos.PaxosException.InvalidConfiguration if anything makes no sense
+     * @throws dev.multipaxos.PaxosException.InvalidConfiguration if a setting is invalid
      */
     public static SqlClient connect(Consumer<PaxosClient.Builder<?, ?>> settings) {
         PaxosClient.Builder<Request, Answer> builder = PaxosClient.builder(SqlCodec.REQUESTS, SqlCodec.ANSWERS);
@@ -49,15 +47,13 @@ public final class SqlClient implements AutoCloseable {
     }
 
     /**
-     * Runs statements as one transaction: all take effect, or none. A member tries them out, and runs them again if
-     * others have changed the same rows meanwhile, up to 50 times.
-     *
+     * Runs statements as one atomic transaction. A member executes them speculatively, and runs them again, up to 50
+     * times, if other transactions have changed the same rows meanwhile.
      * @param batch the statements
-     * @return what each of them did, once their changes are durable on a majority of members
-     * @throws SqlException if one cannot be carried out or changes another number of rows than it has to; nothing has
-     *     taken effect
-     * @throws dev.multipaxos.PaxosException if the cluster does not answer; it says whether the batch may have taken
-     *     effect
+     * @return the result of each statement, once the changes are durable on a majority of members
+     * @throws SqlException if a statement fails or changes an unexpected number of rows; the batch has no effect
+     * @throws dev.multipaxos.PaxosException if the cluster does not respond; the exception reports whether the batch
+     *     may have taken effect
      */
     public List<SqlResult> execute(SqlBatch batch) {
         Request request = Request.newBuilder().setRehearse(batch.encoded(false)).build();
@@ -70,13 +66,12 @@ public final class SqlClient implements AutoCloseable {
     }
 
     /**
-     * Reads rows, up to 1 MiB.
-     *
-     * @param consistency how fresh it must be
+     * Runs a query that returns up to 1 MiB of rows.
+     * @param consistency the required read consistency
      * @param sql one query
-     * @param arguments what stands in place of each {@code ?}, as in {@link Sql}
+     * @param arguments the value for each {@code ?}, as in {@link Sql}
      * @return all rows
-     * @throws SqlException if it cannot be carried out
+     * @throws SqlException if the query fails
      */
     public List<SqlRow> query(Consistency consistency, String sql, @Nullable Object... arguments) {
         Rehearse batch = new SqlBatch().query(sql, arguments).encoded(true);
@@ -94,12 +89,12 @@ public final class SqlClient implements AutoCloseable {
         });
     }
 
-    /** {@return how often a transaction of this client has run again so far, since others had changed the same rows} */
+    /** {@return the number of times that this client has retried a transaction because of a conflict} */
     public long conflicts() {
         return attempts.conflicts();
     }
 
-    /** Ends the client. Open calls fail. */
+    /** Closes the client. Pending calls fail. */
     @Override
     public void close() {
         client.close();

@@ -3,8 +3,8 @@ package dev.multipaxos.sql;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A statement or transaction failed, and nothing of it took effect. What the cluster has to say, that nobody leads for
- * instance, is a {@link dev.multipaxos.PaxosException}.
+ * A statement or transaction failed and had no effect. Cluster failures, such as the lack of a leader, are reported as
+ * a {@link dev.multipaxos.PaxosException} instead.
  */
 public abstract sealed class SqlException extends RuntimeException {
     private static final long serialVersionUID = 1L;
@@ -13,17 +13,14 @@ public abstract sealed class SqlException extends RuntimeException {
         super(message, cause);
     }
 
-    /**
-     * SQLite could not carry out a statement: it has a typing error, for instance, or names a table that is not there.
-     */
+    /** SQLite could not execute a statement, for example because of a syntax error or a missing table. */
     public static final class Failed extends SqlException {
         private static final long serialVersionUID = 1L;
 
         /**
-         * Makes one.
-         *
-         * @param message what failed, and why
-         * @param cause what SQLite's driver threw, if it is known here
+         * Creates the exception.
+         * @param message describes the failure and its reason
+         * @param cause the exception from SQLite's driver, if available in this process
          */
         public Failed(String message, @Nullable Throwable cause) {
             super(message, cause);
@@ -31,17 +28,16 @@ public abstract sealed class SqlException extends RuntimeException {
     }
 
     /**
-     * A constraint does not hold: two equal unique values, a value that a {@code CHECK} forbids, a parent that is not
-     * there. Inside a transaction it may be caught; only that statement has had no effect.
+     * A constraint was violated, such as a unique, {@code CHECK} or foreign key constraint. A transaction may catch
+     * this exception; only the failed statement is rolled back.
      */
     public static final class Constraint extends SqlException {
         private static final long serialVersionUID = 1L;
 
         /**
-         * Makes one.
-         *
-         * @param message which constraint, and where
-         * @param cause what SQLite's driver threw, if it is known here
+         * Creates the exception.
+         * @param message names the constraint and its location
+         * @param cause the exception from SQLite's driver, if available in this process
          */
         public Constraint(String message, @Nullable Throwable cause) {
             super(message, cause);
@@ -49,29 +45,27 @@ public abstract sealed class SqlException extends RuntimeException {
     }
 
     /**
-     * The statement is good SQL, but cannot be replicated, or has no place here; the message says what to do instead.
+     * The statement is valid SQL, but cannot be replicated or is not allowed here. The message gives an alternative.
      */
     public static final class Refused extends SqlException {
         private static final long serialVersionUID = 1L;
 
         /**
-         * Makes one.
-         *
-         * @param message what is refused, why, and what to do
+         * Creates the exception.
+         * @param message describes the rejected statement, the reason and the remedy
          */
         public Refused(String message) {
             super(message, null);
         }
     }
 
-    /** A statement of a {@link SqlBatch} changed another number of rows than it had to. */
+    /** A statement of a {@link SqlBatch} changed a different number of rows than expected. */
     public static final class UnexpectedRows extends SqlException {
         private static final long serialVersionUID = 1L;
 
         /**
-         * Makes one.
-         *
-         * @param message which statement, and both numbers
+         * Creates the exception.
+         * @param message names the statement and the expected and actual numbers
          */
         public UnexpectedRows(String message) {
             super(message, null);
@@ -79,16 +73,15 @@ public abstract sealed class SqlException extends RuntimeException {
     }
 
     /**
-     * Others changed what the transaction relied on, each time that it ran. Try again later, or touch fewer rows that
-     * others need, too.
+     * On every attempt, other transactions changed data that this transaction depended on. Retry later, or access fewer
+     * contended rows.
      */
     public static final class Conflict extends SqlException {
         private static final long serialVersionUID = 1L;
 
         /**
-         * Makes one.
-         *
-         * @param message how often it ran, and what changed last
+         * Creates the exception.
+         * @param message gives the number of attempts and the last conflict
          */
         public Conflict(String message) {
             super(message, null);

@@ -5,20 +5,18 @@ import java.sql.SQLException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What {@link SqlDatabase#read} runs, on its caller's thread.
- *
- * @param <T> what it finds out
+ * A read-only function that {@link SqlDatabase#read} runs on the calling thread.
+ * @param <T> the result type
  */
 @FunctionalInterface
 public interface SqlQuery<T extends @Nullable Object> {
 
     /**
-     * Reads.
-     *
-     * @param connection sees the database as it was at one slot of the log, and can only read; valid until this
-     *     returns. What is left open is closed then; a setting, by {@code PRAGMA}, would stay for others
-     * @return what the caller is told
-     * @throws SQLException as the driver throws it
+     * Reads from the database.
+     * @param connection a read-only connection that sees the database at one slot of the log, valid until this method
+     *     returns. Resources left open are closed then, but a {@code PRAGMA} setting would persist for other readers
+     * @return the result for the caller
+     * @throws SQLException if the driver throws it
      */
     T run(Connection connection) throws SQLException;
 }

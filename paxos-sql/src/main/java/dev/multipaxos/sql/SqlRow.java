@@ -7,8 +7,8 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A row that a query found. Its values are {@link Long}, {@link Double}, {@link String}, {@code byte[]} or null, as
- * SQLite has them.
+ * A row returned by a query. Its values are {@link Long}, {@link Double}, {@link String}, {@code byte[]} or null, as
+ * SQLite stores them.
  */
 public final class SqlRow {
     private final List<String> columns;
@@ -30,11 +30,10 @@ public final class SqlRow {
     }
 
     /**
-     * Looks a value up.
-     *
-     * @param column the name of its column, in any letter case; the first one, if several have it
+     * Returns the value of a column.
+     * @param column the case-insensitive column name; if several columns have this name, the first is used
      * @return the value; null for NULL
-     * @throws IllegalArgumentException if there is no such column; the message names those that there are
+     * @throws IllegalArgumentException if there is no such column; the message lists the existing columns
      */
     public @Nullable Object get(String column) {
         for (int i = 0; i < columns.size(); i++) {
@@ -46,44 +45,40 @@ public final class SqlRow {
     }
 
     /**
-     * Looks a whole number up.
-     *
+     * Returns the value of an integer column.
      * @param column as in {@link #get}
-     * @return the number
-     * @throws IllegalArgumentException if there is no such column, or it holds no whole number
+     * @return the integer
+     * @throws IllegalArgumentException if there is no such column, or its value is not an integer
      */
     public long getLong(String column) {
         return get(column, Long.class, "a whole number");
     }
 
     /**
-     * Looks a number up.
-     *
+     * Returns the value of a numeric column.
      * @param column as in {@link #get}
-     * @return the number; a whole one as its nearest double
-     * @throws IllegalArgumentException if there is no such column, or it holds no number
+     * @return the number; an integer is converted to the nearest double
+     * @throws IllegalArgumentException if there is no such column, or its value is not a number
      */
     public double getDouble(String column) {
         return get(column, Number.class, "a number").doubleValue();
     }
 
     /**
-     * Looks a text up.
-     *
+     * Returns the value of a text column.
      * @param column as in {@link #get}
      * @return the text
-     * @throws IllegalArgumentException if there is no such column, or it holds no text
+     * @throws IllegalArgumentException if there is no such column, or its value is not text
      */
     public String getString(String column) {
         return get(column, String.class, "a text");
     }
 
     /**
-     * Looks bytes up.
-     *
+     * Returns the value of a blob column.
      * @param column as in {@link #get}
-     * @return a copy of them
-     * @throws IllegalArgumentException if there is no such column, or it holds no bytes
+     * @return a copy of the bytes
+     * @throws IllegalArgumentException if there is no such column, or its value is not a blob
      */
     public byte[] getBytes(String column) {
         return get(column, byte[].class, "a blob").clone();

@@ -3,21 +3,20 @@ package dev.multipaxos.sql;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What {@link SqlDatabase#transact} runs. It may run again if others change the same rows, so it must have no effects
- * but on the database. It must not wait for anything: this member executes no commands meanwhile.
- *
- * @param <T> what it finds out
- * @param <E> what it throws, if that is checked
+ * A function that {@link SqlDatabase#transact} runs. It may be retried if other transactions change the same rows, so
+ * it must have no side effects outside the database. It must not block, because this member executes no commands while
+ * it runs.
+ * @param <T> the result type
+ * @param <E> the checked exception that it may throw
  */
 @FunctionalInterface
 public interface SqlTransaction<T extends @Nullable Object, E extends Exception> {
 
     /**
-     * Reads and writes. What it throws ends the transaction without any effect, and reaches the caller.
-     *
+     * Reads and writes the database. An exception rolls back the transaction and propagates to the caller.
      * @param sql runs statements
-     * @return what the caller is told
-     * @throws E as the application likes
+     * @return the result for the caller
+     * @throws E if the application aborts the transaction
      */
     T run(Sql sql) throws E;
 }

@@ -19,10 +19,10 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** What operators ask: which ranges there are, and that borders between them come or go. Thread-safe. */
+/** Implements the administrative operations that list, split and merge ranges. Thread-safe. */
 public final class Borders {
 
-    /** A range, and what it says of itself; the summary is null if it does not answer. */
+    /** A range and the summary that it reported, which is null if the range did not respond. */
     public record Described(Route route, @Nullable Summary summary) {}
 
     private static final long POLL_NANOS = 50_000_000;
@@ -59,12 +59,12 @@ public final class Borders {
                         new Described(route, failure == null && answer.hasSummary() ? answer.getSummary() : null));
     }
 
-    /** {@return ends when a range begins at the key, and goes on doing so} */
+    /** {@return a future that completes when a range starts at the key and that boundary is pinned} */
     public CompletableFuture<Void> split(ByteString key, Duration deadline) {
         return change(Request.newBuilder().setSplit(border(key)), key, new Patience(caller.groups, deadline), false);
     }
 
-    /** {@return ends when no range begins at the key} */
+    /** {@return a future that completes when no range starts at the key} */
     public CompletableFuture<Void> merge(ByteString key, Duration deadline) {
         return change(Request.newBuilder().setMerge(border(key)), key, new Patience(caller.groups, deadline), false);
     }
@@ -73,7 +73,7 @@ public final class Borders {
         return Border.newBuilder().setKey(key).build();
     }
 
-    /** The directory notes a transfer, says that one is under way, or says that the border is as it is wanted. */
+    /** Polls the directory, which records a transfer, reports one in progress, or reports that the change is done. */
     private CompletableFuture<Void> change(
             Request.Builder command, ByteString key, Patience patience, boolean isNoted) {
         return caller.propose(GroupNames.DIRECTORY, command)

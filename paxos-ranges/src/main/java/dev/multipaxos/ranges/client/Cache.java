@@ -17,8 +17,8 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Values that a client remembers. Each range is asked what has changed when its values are used and half of their age
- * has passed, so a cache that nobody uses sends nothing. Thread-safe.
+ * A client-side cache of values. The cache asks a range for its changes when that range's values are used and half of
+ * the maximum age has passed, so an unused cache sends no requests. Thread-safe.
  */
 public final class Cache {
 
@@ -28,16 +28,18 @@ public final class Cache {
     private static final class Section {
         final SharedCall<Void> asking = new SharedCall<>();
 
-        /** The values have no change that was acknowledged before this, and none at or below {@code since}. */
+        /**
+         * The values reflect every change acknowledged before this time, and every change at or below {@code since}.
+         */
         long confirmedNanos;
 
         boolean isConfirmed;
         long since;
 
-        /** It counts the times that values were dropped. One that was being read meanwhile may be stale. */
+        /** The number of invalidations. A value whose read overlapped an invalidation may be stale. */
         long drops;
 
-        /** Entries of another generation are dropped. */
+        /** Entries of any other generation are invalid. */
         long generation;
     }
 
@@ -47,7 +49,7 @@ public final class Cache {
     private final long ageNanos;
     private final long bytesMax;
 
-    // These are guarded by this. The entry that was used longest ago is the first.
+    // Guarded by this. The least recently used entry is first.
     private final Map<Routes.Place, Section> sections = new HashMap<>();
     private final Map<ByteString, Entry> entries = new LinkedHashMap<>(16, 0.75f, true);
     private long bytes;
@@ -58,7 +60,7 @@ public final class Cache {
         this.bytesMax = bytesMax;
     }
 
-    /** {@return a key with all that was acknowledged more than the age before this call} */
+    /** {@return the key's page, reflecting every write acknowledged more than the maximum age before this call} */
     public CompletableFuture<Page> get(ByteString key) {
         return get(key, client.caller.groups.nanoTime(), client.caller.patience());
     }
@@ -83,7 +85,7 @@ public final class Cache {
         });
     }
 
-    /** The age counts from when the question was sent. */
+    /** Requests a range's changes. The age is measured from when the request was sent. */
     private CompletableFuture<Void> askForChanges(Routes.Place place, Section section, Patience patience) {
         long askedNanos = client.caller.groups.nanoTime();
         Relied.Builder cached =
@@ -160,7 +162,7 @@ public final class Cache {
         return page;
     }
 
-    /** Drops a key that this client has written, or has found stale. */
+    /** Invalidates a key that this client has written or found to be stale. */
     void forget(ByteString key) {
         Routes.Place place = client.routes.known(key);
         synchronized (this) {

@@ -20,7 +20,7 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Calls ranges and the directory, and carries the time from one range to the next. Thread-safe. */
+/** Sends requests to ranges and the directory, and propagates the clock between ranges. Thread-safe. */
 public final class Caller {
 
     private static final Answer NO_GROUP = Messages.answer(Status.MOVED).build();
@@ -29,14 +29,13 @@ public final class Caller {
     final Time time;
     private final Duration deadline;
 
-    /** The highest clock that a range has answered with. */
+    /** The highest clock value in any response from a range. */
     private final AtomicLong seen = new AtomicLong();
 
     /**
-     * Makes a caller.
-     *
-     * @param clock a clock with a bound; null to borrow the hosts'
-     * @param deadline for how long an operation goes on trying
+     * Creates a caller.
+     * @param clock a bounded clock, or null to use the hosts' clock
+     * @param deadline how long an operation keeps retrying
      */
     public Caller(Groups groups, @Nullable Supplier<Interval> clock, Duration deadline) {
         this.groups = groups;
@@ -63,27 +62,27 @@ public final class Caller {
         return seen.get();
     }
 
-    /** {@return what a command that needs the time is to bring} */
+    /** {@return the timestamp for a command that needs the time; 0 without a bounded clock} */
     CompletableFuture<Long> stamp() {
         return time.now().thenApply(now -> now.getBounded() ? now.getLatest() : 0);
     }
 
-    /** Proposes a command that raises the range's clock to the time. */
+    /** Proposes a command that advances the range's clock to the current time. */
     public CompletableFuture<Answer> proposeTimed(int range, Request.Builder command) {
         return stamp().thenCompose(stamp -> propose(range, command.setTime(stamp)));
     }
 
-    /** Proposes a command. A range that was removed answers that its keys have moved. */
+    /** Proposes a command. If the range was removed, the result has the status MOVED. */
     public CompletableFuture<Answer> propose(int group, Request.Builder command) {
         return call(group, command.setSeen(seen.get()).build(), request -> groups.propose(group, request));
     }
 
-    /** Asks a query. A range that was removed answers that its keys have moved. */
+    /** Runs a query. If the range was removed, the result has the status MOVED. */
     public CompletableFuture<Answer> read(int group, Groups.Reach reach, Request.Builder query) {
         return call(group, query.build(), request -> groups.read(group, reach, request));
     }
 
-    /** Asks a range how it is, and for its middle by a measure. One that was removed answers without a summary. */
+    /** Requests a range's summary and its midpoint by a measure. The result for a removed range has no summary. */
     public CompletableFuture<Answer> describe(int range, Groups.Reach reach, Measure measure) {
         return read(range, reach, Request.newBuilder().setDescribe(measure));
     }
@@ -103,7 +102,7 @@ public final class Caller {
                 });
     }
 
-    /** A call that found a queue full was not sent. */
+    /** Retries a request that was rejected by a full queue, which is safe because it was not sent. */
     private static CompletableFuture<Answer> callWhenThereIsRoom(
             Request request, Function<Request, CompletableFuture<Answer>> call, Patience patience) {
         return call.apply(request)
@@ -113,7 +112,7 @@ public final class Caller {
                                 : failedFuture(failure));
     }
 
-    /** Hosts that start for the first time take a moment to create the directory. */
+    /** Retries while the directory is missing, because hosts need a moment to create it on their first start. */
     private CompletableFuture<Answer> callDirectory(
             Request request, Function<Request, CompletableFuture<Answer>> call, Patience patience) {
         return callWhenThereIsRoom(request, call, patience)
@@ -139,7 +138,7 @@ public final class Caller {
         return answer;
     }
 
-    /** {@return the failure of an operation whose time a range keeps refusing} */
+    /** {@return the exception for an operation whose timestamp a range keeps rejecting as too far ahead} */
     static RangesException.WrongClock ahead(int range, Answer answer, Patience patience) {
         return new RangesException.WrongClock(patience.giveUp("the log of range " + range + " is at "
                 + Time.show(answer.getTimestamp()) + ", and the IntervalClock says that it may be more than 5 s later."

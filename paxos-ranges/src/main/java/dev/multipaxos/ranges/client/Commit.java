@@ -26,10 +26,13 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
 
-/** One attempt to commit: by one entry in one range, in two phases over several, or by queries if it only has read. */
+/**
+ * One commit attempt. It uses one log entry for a single range, two-phase commit for several ranges, and only queries
+ * for a read-only transaction.
+ */
 final class Commit {
 
-    /** What a range has said: for all of them if it is OK, or else the first that has refused. */
+    /** The response of one range. It is the overall result if OK, and otherwise the first rejection. */
     record Outcome(int range, Answer answer) {}
 
     private static final Outcome UNCHANGED = new Outcome(0, Answer.getDefaultInstance());
@@ -52,8 +55,8 @@ final class Commit {
         if (writes.isEmpty()) {
             return check();
         }
-        // The range of the lowest written key decides. Rivals that chose otherwise would each hold what the other
-        // needs.
+        // The range of the lowest written key is the coordinator. If competing transactions chose different
+        // coordinators, each would hold keys that the other needs.
         int coordinator = parts.keySet().iterator().next();
         Part own = requireNonNull(parts.remove(coordinator)).build();
         return caller.stamp()
@@ -63,7 +66,10 @@ final class Commit {
                         : inTwoPhases(coordinator, own, time));
     }
 
-    /** Gives each range its part. {@return a key whose range is not known; null if all are} */
+    /**
+     * Partitions the reads and writes by range.
+     * @return a key whose range is unknown, or null if all are known
+     */
     private @Nullable ByteString divide(List<Page> reads, Collection<Version> writes) {
         parts.clear();
         for (Version write : writes) {
@@ -93,7 +99,7 @@ final class Commit {
         return parts.computeIfAbsent(place.range(), range -> Part.newBuilder());
     }
 
-    /** All that was read is still so after the last read, and so it was so together then (R10). */
+    /** Checks a read-only transaction: if every read is still valid after the last one, all were valid then (R10). */
     private CompletableFuture<Outcome> check() {
         List<CompletableFuture<Outcome>> checks = new ArrayList<>();
         parts.forEach((range, part) -> checks.add(caller.read(
@@ -139,8 +145,9 @@ final class Commit {
     }
 
     /**
-     * The command brings the highest clock that was heard, and with it all prepared timestamps (R3). If its answer is
-     * lost, nobody is asked: a commit that was finished and forgotten looks like an abort (R6).
+     * Proposes the decision. The command carries the highest clock seen, which covers all prepare timestamps (R3). If
+     * the response is lost, the client does not query the outcome, because a commit that was finished and forgotten is
+     * indistinguishable from an abort (R6).
      */
     private CompletableFuture<Outcome> decide(int coordinator, Decide decide, long time, List<Outcome> prepared) {
         return propose(coordinator, Request.newBuilder().setTime(time).setDecide(decide))
@@ -165,7 +172,9 @@ final class Commit {
                 });
     }
 
-    /** The next attempt would meet this one, so it waits until the keys are free. */
+    /**
+     * Aborts and waits until the keys are released, because the next attempt would otherwise conflict with this one.
+     */
     private CompletableFuture<Void> abort(List<Outcome> prepared, long transaction) {
         List<Integer> holding = prepared.stream()
                 .filter(one -> one.answer().getStatus() == Status.OK)
@@ -193,7 +202,7 @@ final class Commit {
                 .findFirst();
     }
 
-    /** {@return the failure of a command that commits nothing, so that the caller knows that nothing was written} */
+    /** {@return a definite failure for a command that commits nothing, so the caller knows that nothing was written} */
     static RuntimeException notCommitted(Throwable failure) {
         Throwable cause = Futures.cause(failure);
         return cause instanceof PaxosException known && known.mayHaveBeenApplied()

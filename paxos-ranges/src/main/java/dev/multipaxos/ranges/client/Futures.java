@@ -7,7 +7,7 @@ import java.util.concurrent.CompletionException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** What steps that never wait have in common. */
+/** Utilities for asynchronous steps. */
 public final class Futures {
 
     private static final Logger LOG = LoggerFactory.getLogger(Futures.class);
@@ -18,20 +18,20 @@ public final class Futures {
         return CompletableFuture.allOf();
     }
 
-    /** {@return what a future has failed with, without its wrapper} */
+    /** {@return the exception that a future failed with, unwrapped} */
     public static Throwable cause(Throwable failure) {
         Throwable cause = failure.getCause();
         return failure instanceof CompletionException && cause != null ? cause : failure;
     }
 
-    /** {@return the results of all, once all have ended} */
+    /** {@return the results of all futures, once all have completed} */
     public static <T> CompletableFuture<List<T>> all(List<CompletableFuture<T>> futures) {
         return CompletableFuture.allOf(futures.toArray(CompletableFuture<?>[]::new))
                 .thenApply(
                         ended -> futures.stream().map(CompletableFuture::join).toList());
     }
 
-    /** Lets work go on that nobody waits for, and that somebody takes up again if a call of it fails. */
+    /** Logs the failure of background work that no caller waits for and that is retried later. */
     public static void leave(CompletableFuture<?> work) {
         var unused = work.exceptionally(failure -> {
             Throwable cause = cause(failure);

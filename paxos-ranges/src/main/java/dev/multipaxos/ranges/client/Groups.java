@@ -7,22 +7,22 @@ import dev.multipaxos.transport.netty.HostClient;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * All that clients and upkeep need of the world: the groups, time and chance. Groups go by the numbers of
- * {@link GroupNames}. Nothing waits, and futures fail as those of a {@link HostClient} do.
+ * The environment of clients and maintenance: groups, time and randomness. Groups are identified by the numbers of
+ * {@link GroupNames}. No method blocks, and futures fail like those of a {@link HostClient}.
  */
 public interface Groups {
 
-    /** Who may answer a query. */
+    /** Selects which replica may serve a query. */
     enum Reach {
-        /** The answer holds all that was acknowledged before the question. */
+        /** The result reflects every write acknowledged before the query. */
         LINEARIZABLE,
-        /** The leader answers without asking anybody, so the answer is nearly always the newest. */
+        /** The leader responds without contacting other members, so the result is almost always current. */
         LEADER,
-        /** The nearest member answers, however far behind it is. */
+        /** The nearest member responds, however far it lags. */
         NEAREST
     }
 
-    /** Has a command executed at most once. */
+    /** Proposes a command, which is executed at most once. */
     CompletableFuture<Answer> propose(int group, Request command);
 
     CompletableFuture<Answer> read(int group, Reach reach, Request query);
@@ -32,6 +32,6 @@ public interface Groups {
     /** {@return the monotonic clock} */
     long nanoTime();
 
-    /** {@return 64 bits that no other client draws} */
+    /** {@return 64 random bits that no other client generates} */
     long random();
 }

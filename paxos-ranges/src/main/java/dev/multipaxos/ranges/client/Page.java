@@ -8,12 +8,11 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * What was read at once, in one range.
- *
- * @param keys these were read
- * @param versions those of them that have values, in their order
- * @param timestamp they were so at this timestamp, and no version can appear at or below it
- * @param newest the highest timestamp of a write or deletion that has made them so
+ * The result of one read from one range.
+ * @param keys the span that was read
+ * @param versions the keys in the span that have values, in key order
+ * @param timestamp the timestamp of the read; no new version can appear at or below it
+ * @param newest the highest timestamp of any write or deletion that the result reflects
  */
 public record Page(Span keys, List<Version> versions, long timestamp, long newest) {
 

@@ -20,14 +20,14 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 
-/** A client of the ranges, as steps that never wait. {@code Ranges} waits for them. Thread-safe. */
+/** The asynchronous client of the ranges, which {@code Ranges} wraps in a blocking API. Thread-safe. */
 public final class RangeClient {
 
     final Caller caller;
     final Routes routes;
     final Settlement settlement;
 
-    /** Commits that callers know of, and that are not finished in all ranges yet. */
+    /** Transactions whose outcome has been returned to the caller but that are not yet finished in all ranges. */
     private final Set<CompletableFuture<?>> finishing = ConcurrentHashMap.newKeySet();
 
     private final Map<Integer, SharedCall<Answer>> hearings = new ConcurrentHashMap<>();
@@ -42,17 +42,17 @@ public final class RangeClient {
         return new Work(this);
     }
 
-    /** {@return a view that holds all that this client has done or seen} */
+    /** {@return a view that includes everything that this client has written or read} */
     public Sight view() {
         return new Sight(this, 0);
     }
 
-    /** {@return a view that may be so old, and is read from the nearest members} */
+    /** {@return a view that may be up to the given age and reads from the nearest members} */
     public Sight view(Duration maxAge) {
         return new Sight(this, Math.max(1, TimeUnit.MICROSECONDS.convert(maxAge)));
     }
 
-    /** Reads one key, linearizably. Only the first holder that it meets can have been acknowledged before (R7). */
+    /** Reads one key linearizably. Only the first holder encountered can have been acknowledged earlier (R7). */
     public CompletableFuture<Page> get(ByteString key) {
         Set<Long> met = new HashSet<>();
         Predicate<Holder> isPassed = holder -> met.add(holder.getTransaction()) && met.size() > 1;
@@ -62,9 +62,8 @@ public final class RangeClient {
     }
 
     /**
-     * Reads the newest versions that are sure.
-     *
-     * @param isPassed says of a held write that it is not waited for
+     * Reads the newest versions that are final.
+     * @param isPassed returns true for a held write that the read need not wait for
      */
     CompletableFuture<Page> newest(
             Span keys, int limit, Groups.Reach reach, Predicate<Holder> isPassed, Patience patience) {
@@ -84,7 +83,7 @@ public final class RangeClient {
         });
     }
 
-    /** Does what helps when keys have moved or are held, and pauses before the next attempt. */
+    /** Refreshes the route of moved keys or resolves the holder of held keys, then backs off before the retry. */
     CompletableFuture<Void> getPast(int range, Span keys, Answer answer, Patience patience) {
         if (answer.hasHolder()) {
             return settlement
@@ -100,7 +99,7 @@ public final class RangeClient {
                 + " under way, which needs a majority of both ranges and of the directory: see Ranges.status()";
     }
 
-    /** Raises a range's clock, by one entry for all views that wait for it (R8). */
+    /** Advances a range's clock with one log entry, shared by all views that wait for it (R8). */
     CompletableFuture<Answer> hear(int range) {
         SharedCall<Answer> hearing = hearings.computeIfAbsent(range, key -> new SharedCall<>());
         return hearing.join(
@@ -109,14 +108,14 @@ public final class RangeClient {
                         .whenComplete((answer, failure) -> hearings.remove(range, hearing)));
     }
 
-    /** Lets the rest of a transaction go on behind its caller. */
-    @SuppressWarnings("CollectionUndefinedEquality") // A future is equal to itself alone, as is wanted.
+    /** Finishes a transaction in the background, after the call has returned. */
+    @SuppressWarnings("CollectionUndefinedEquality") // Futures are deliberately compared by identity.
     void finishLater(CompletableFuture<?> rest) {
         finishing.add(rest);
         Futures.leave(rest.whenComplete((result, failure) -> finishing.remove(rest)));
     }
 
-    /** {@return ends when what is being finished now is} */
+    /** {@return a future that completes when the transactions now finishing in the background are done} */
     public CompletableFuture<Void> finished() {
         return CompletableFuture.allOf(finishing.toArray(CompletableFuture<?>[]::new));
     }

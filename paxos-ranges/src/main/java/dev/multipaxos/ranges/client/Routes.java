@@ -14,10 +14,10 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** A client's copy of the directory. What is stale in it costs a message, since ranges refuse. Thread-safe. */
+/** A client's cache of the directory. A stale entry costs only a request, which the range rejects. Thread-safe. */
 final class Routes {
 
-    /** A range as it was when the directory was asked. */
+    /** A range and its keys at the time of the directory lookup. */
     record Place(int range, Span keys) {}
 
     private final Caller caller;
@@ -31,7 +31,7 @@ final class Routes {
         this.caller = caller;
     }
 
-    /** {@return where a key is; null if that is not known} */
+    /** {@return the range that has the key, or null if it is not cached} */
     synchronized @Nullable Place known(ByteString key) {
         Map.Entry<ByteString, Place> below = byStart.floorEntry(key);
         return below != null && below.getValue().keys().contains(key) ? below.getValue() : null;
@@ -44,13 +44,13 @@ final class Routes {
                 : lookup.join(() -> lookUp(key)).thenCompose(learned -> find(key));
     }
 
-    /** A range has said that keys are not its own. */
+    /** Invalidates the route to a range that has reported that it does not own the requested keys. */
     synchronized void forget(int range) {
         byStart.values().removeIf(place -> place.range() == range);
         isInDoubt = true;
     }
 
-    /** Without a doubt any member of the directory will do, so a new client needs no majority of it. */
+    /** The lookup is linearizable only after an invalidation, so a new client does not need a directory quorum. */
     private CompletableFuture<Void> lookUp(ByteString key) {
         return caller.read(
                         GroupNames.DIRECTORY,

@@ -8,13 +8,13 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-/** Brings transactions over several ranges to their end, whoever began them. Thread-safe. */
+/** Resolves multi-range transactions, whichever client started them. Thread-safe. */
 public final class Settlement {
 
-    /** Its own client mostly finishes a transaction within so many pauses of one who waits for it. */
+    /** A transaction's own client usually finishes it within this many backoff pauses of a waiting client. */
     private static final int PAUSES_BEFORE_ASKING = 2;
 
-    /** Who has waited for so long moves the coordinator's clock on, so that the end can pass. */
+    /** After waiting this long, a client advances the coordinator's clock so that the transaction can expire. */
     private static final Duration BEFORE_INSISTING = Duration.ofMillis(500);
 
     private final Caller caller;
@@ -23,7 +23,7 @@ public final class Settlement {
         this.caller = caller;
     }
 
-    /** A transaction is in the way: finishes it, if its client seems not to. */
+    /** Resolves a blocking transaction if its own client does not appear to be finishing it. */
     public CompletableFuture<Void> onHindered(int range, Holder holder, Patience patience) {
         return patience.pauses() < PAUSES_BEFORE_ASKING
                 ? Futures.done()
@@ -31,10 +31,9 @@ public final class Settlement {
     }
 
     /**
-     * Asks the coordinator, and finishes the transaction in a range if its outcome is known. A coordinator that was
-     * removed had no commit left that was not finished everywhere.
-     *
-     * @param insists whether to ask by a command, which raises the coordinator's clock
+     * Queries the coordinator, and finishes the transaction in a range if the outcome is known. A coordinator is
+     * removed only after all its commits have been finished in every range.
+     * @param insists whether to use a command, which advances the coordinator's clock, instead of a query
      */
     public CompletableFuture<Void> resolve(int range, Holder holder, boolean insists) {
         Request.Builder ask = Request.newBuilder().setAsk(holder);
@@ -48,7 +47,7 @@ public final class Settlement {
         });
     }
 
-    /** Finishes a commit everywhere. Only then may its coordinator forget it (R5). */
+    /** Finishes a commit in all participants. Only then may the coordinator forget it (R5). */
     public CompletableFuture<Void> complete(int coordinator, Decision commit) {
         return finish(commit.getParticipantsList(), commit.getTransaction(), commit.getTimestamp())
                 .thenCompose(finished ->
@@ -70,7 +69,7 @@ public final class Settlement {
                 .toArray(CompletableFuture<?>[]::new));
     }
 
-    /** {@return for a message, who is in the way} */
+    /** {@return a description of the blocking transaction, for an error message} */
     public static String describe(int range, Holder holder) {
         return "a transaction holds keys in range " + range + ", and range " + holder.getCoordinator()
                 + " has not told its outcome";

@@ -6,15 +6,14 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A call that all share who need it while it is under way. Thread-safe.
- *
- * @param <T> its result
+ * Coalesces concurrent calls into a single call in flight. Thread-safe.
+ * @param <T> the result type
  */
 final class SharedCall<T> {
 
     private final AtomicReference<@Nullable CompletableFuture<T>> open = new AtomicReference<>();
 
-    /** {@return the call that is under way, which may have begun before this one; or else a new one} */
+    /** {@return the call in flight, which may have started earlier, or else a new call} */
     CompletableFuture<T> join(Supplier<CompletableFuture<T>> call) {
         CompletableFuture<T> own = new CompletableFuture<>();
         CompletableFuture<T> other = open.compareAndExchange(null, own);

@@ -11,16 +11,16 @@ import dev.multipaxos.ranges.proto.RangesProto.Status;
 import dev.multipaxos.ranges.wire.Span;
 import java.util.concurrent.CompletableFuture;
 
-/** A view: reads all ranges at one timestamp, which its first read chooses. It is used by one step at a time. */
+/** A view that reads all ranges at one timestamp, chosen by its first read. Used by one step at a time. */
 public final class Sight implements Source {
 
-    /** An older view would have too little of the minute for which versions are kept. */
+    /** An older view would leave too little of the one minute for which versions are retained. */
     private static final long AGE_MICROS_MAX = 30_000_000;
 
     private final RangeClient client;
     private final long ageMicros; // 0 if it must be fresh
 
-    // Until the timestamp is fixed, at is what is wanted, and floor is what is needed.
+    // Until the timestamp is fixed, "at" is the preferred timestamp and "floor" is the lowest acceptable one.
     private boolean isFixed;
     private long at;
     private long floor;
@@ -32,7 +32,7 @@ public final class Sight implements Source {
         this.ageMicros = Math.min(ageMicros, AGE_MICROS_MAX);
     }
 
-    /** {@return its timestamp; 0 until something was read} */
+    /** {@return the view's timestamp; 0 before the first read} */
     public long timestamp() {
         return isFixed ? at : 0;
     }
@@ -88,7 +88,7 @@ public final class Sight implements Source {
         };
     }
 
-    /** A guess at the time gives way to the range's own. */
+    /** Lowers an estimated timestamp to the range's own clock, but not below the floor. */
     private CompletableFuture<Void> onHeard(int range, Answer heard, Patience patience) {
         if (heard.getStatus() == Status.AHEAD) {
             return patience.isOver() ? failedFuture(Caller.ahead(range, heard, patience)) : patience.pause();
@@ -100,7 +100,7 @@ public final class Sight implements Source {
                 : patience.pause(() -> "the clock of range " + range + " does not reach " + Time.show(at));
     }
 
-    /** {@return ends when what it has seen may be told: every later view will see it, too} */
+    /** {@return a future that completes when the results may be returned, because every later view will see them} */
     public CompletableFuture<Void> end() {
         return ageMicros == 0 && newest > 0
                 ? client.caller.time.awaitPast(newest, client.caller.patience())

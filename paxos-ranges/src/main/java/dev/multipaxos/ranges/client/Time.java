@@ -14,16 +14,16 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a client knows of the time. Its own wall clock plays no part: it has a clock with a bound, or borrows the clock
- * of the directory's host. Times are microseconds since 1970. Thread-safe.
+ * A client's source of time. It never uses the local wall clock: it has a bounded clock, or reads the clock of the
+ * directory's host. Times are microseconds since 1970. Thread-safe.
  */
 final class Time {
 
-    // So long a borrowed reading is used before another is asked for.
+    // How long a reading from a host is used before a new one is requested.
     private static final long BOUNDED_NANOS = 10_000_000;
     private static final long HYBRID_NANOS = 10_000_000_000L;
 
-    // An answer that takes longer is no reading, and so many are asked for.
+    // The maximum round-trip time of a usable reading, and the maximum number of attempts.
     private static final long TRIP_NANOS_MAX = 1_000_000_000;
     private static final int ASKED_MAX = 8;
 
@@ -35,7 +35,7 @@ final class Time {
     private final Supplier<CompletableFuture<Interval>> lender;
     private volatile @Nullable Reading last;
     private final SharedCall<Reading> borrowing = new SharedCall<>();
-    private volatile long tripNanos; // of the last question
+    private volatile long tripNanos; // of the last request
 
     Time(Groups groups, @Nullable Supplier<Interval> own, Supplier<CompletableFuture<Interval>> lender) {
         this.groups = groups;
@@ -43,7 +43,7 @@ final class Time {
         this.lender = lender;
     }
 
-    /** {@return the time now; without a bound only {@code latest} means something, and is a guess} */
+    /** {@return the current time; with an unbounded clock only {@code latest} is meaningful, and it is an estimate} */
     CompletableFuture<Interval> now() {
         Reading reading = last;
         if (reading == null || isOld(reading)) {
@@ -51,7 +51,7 @@ final class Time {
             if (reading == null || reading.interval().getBounded()) {
                 return next.thenApply(this::now);
             }
-            Futures.leave(next); // A guess will do, so nobody depends on the directory for it.
+            Futures.leave(next); // An estimate is enough, so the caller does not wait for the directory.
         }
         return completedFuture(now(reading));
     }
@@ -69,7 +69,7 @@ final class Time {
                 : borrowing.join(() -> borrow(ASKED_MAX));
     }
 
-    /** The time of a slow answer may be far ahead, and all who write behind it would wait for that to pass. */
+    /** Retries after a slow response, whose upper bound may be far ahead and would delay all later writers. */
     private CompletableFuture<Reading> borrow(int triesLeft) {
         return take(lender).thenCompose(reading -> {
             long usualNanos = Math.min(2 * tripNanos + BOUNDED_NANOS, TRIP_NANOS_MAX);
@@ -95,7 +95,7 @@ final class Time {
         return reading;
     }
 
-    /** The monotonic clock may be as wrong as leases allow. */
+    /** Extrapolates a reading, allowing the monotonic clock the same drift as leases do. */
     private Interval now(Reading reading) {
         long nanos = groups.nanoTime();
         Interval then = reading.interval();
@@ -107,8 +107,9 @@ final class Time {
     }
 
     /**
-     * Commit wait: with a bound, this ends when a timestamp is surely past, so that whatever begins afterwards gets a
-     * higher one. It goes on from the last reading if the clock fails meanwhile.
+     * Performs the commit wait. With a bounded clock, the future completes once the timestamp is certainly in the past,
+     * so that any later operation gets a higher one. If the clock fails meanwhile, the wait extrapolates from the last
+     * reading.
      */
     CompletableFuture<Void> awaitPast(long timestamp, Patience patience) {
         Reading reading = last;

@@ -23,20 +23,22 @@ import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A transaction through all its attempts: what the present one has read and wants to write. Nothing is held anywhere
- * before {@link #commit}. It is used by one step at a time.
+ * A transaction across all its attempts, with the reads and buffered writes of the current attempt. No keys are held
+ * before {@link #commit}. Used by one step at a time.
  */
 public final class Work implements Source {
 
-    /** With this a part fits into a command of 1 MiB. */
+    /** The maximum transaction size, chosen so that a range's part fits into a command of 1 MiB. */
     public static final int BYTES_MAX = 1_000_000;
 
     public static final int SCANNED_MAX = 10_000;
 
-    /** A read or write takes at most so much in a command besides its keys and value. */
+    /** The maximum size of a read or write in a command, excluding its keys and value. */
     private static final int OVERHEAD_BYTES = 24;
 
-    /** A read behind a held write is mostly in vain, so it waits for the write a few times. */
+    /**
+     * A read that ignores a held write usually fails certification, so it waits for the write up to this many times.
+     */
     private static final int WAITS_MAX = 4;
 
     private final RangeClient client;
@@ -49,7 +51,7 @@ public final class Work implements Source {
     private long bytes;
     private int scanned;
 
-    private long attemptNanos; // when the present attempt began
+    private long attemptNanos; // when the current attempt started
     private long timestamp;
 
     Work(RangeClient client) {
@@ -58,12 +60,12 @@ public final class Work implements Source {
         this.attemptNanos = client.caller.groups.nanoTime();
     }
 
-    /** {@return the timestamp of its commit; 0 before that, or if it has written nothing} */
+    /** {@return the commit timestamp; 0 before the commit, or for a read-only transaction} */
     public long timestamp() {
         return timestamp;
     }
 
-    /** Reads one key; the first attempt takes it from a cache, if there is one. */
+    /** Reads one key. The first attempt uses the cache, if there is one. */
     public CompletableFuture<Optional<ByteString>> get(ByteString key, @Nullable Cache cache) {
         Version written = writes.get(key);
         Page before = readsByKey.get(key);
@@ -82,7 +84,7 @@ public final class Work implements Source {
         });
     }
 
-    /** The page has the transaction's own writes in it. */
+    /** Reads a page that includes the transaction's own writes. */
     @Override
     public CompletableFuture<Page> read(Span keys, int limit) {
         return fetch(keys, Math.min(limit, SCANNED_MAX - scanned)).thenApply(page -> {
@@ -102,7 +104,7 @@ public final class Work implements Source {
         });
     }
 
-    /** What is read is certified later, so the first attempt spares the leader its round. */
+    /** Reads are certified later, so the first attempt skips the leader's quorum round. */
     private CompletableFuture<Page> fetch(Span keys, int limit) {
         Groups.Reach reach = patience.pauses() == 0 ? Groups.Reach.LEADER : Groups.Reach.LINEARIZABLE;
         Patience waits = client.caller.patience();
@@ -115,10 +117,9 @@ public final class Work implements Source {
     }
 
     /**
-     * Writes a key.
-     *
-     * @param value null deletes it
-     * @param cache is to forget the key; null if there is none
+     * Buffers a write.
+     * @param value the value, or null to delete the key
+     * @param cache the cache in which to invalidate the key, or null
      */
     public void put(ByteString key, @Nullable ByteString value, @Nullable Cache cache) {
         Version.Builder write = Version.newBuilder().setKey(key);
@@ -144,15 +145,14 @@ public final class Work implements Source {
         bytes += more;
     }
 
-    /** Drops the writes, so that {@link #commit} only tells whether what was read fits together. */
+    /** Discards the writes, so that {@link #commit} only checks whether the reads were consistent. */
     public void discardWrites() {
         writes.clear();
     }
 
     /**
      * Commits the attempt.
-     *
-     * @return true if it is committed; false if it is not, and the next attempt is to begin now
+     * @return true if it committed; false if it did not and the next attempt should start now
      */
     public CompletableFuture<Boolean> commit() {
         return new Commit(client)

@@ -1,4 +1,4 @@
-/** Reads and commits as steps that never wait, so that a simulation can run them. Not for applications. */
+/** Implements reads and commits as non-blocking steps, so that a simulation can run them. Not for applications. */
 @NullMarked
 package dev.multipaxos.ranges.client;
 

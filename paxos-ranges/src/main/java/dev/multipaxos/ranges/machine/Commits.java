@@ -15,15 +15,15 @@ import dev.multipaxos.ranges.wire.Messages;
 import dev.multipaxos.ranges.wire.Span;
 import org.jspecify.annotations.Nullable;
 
-/** How a range certifies and writes transactions. R1 to R10 are the rules of {@code docs/internals/ranges.md}. */
+/** Certifies and writes transactions in a range. R1 to R10 are the rules of {@code docs/internals/ranges.md}. */
 final class Commits {
 
-    /** A prepared transaction can commit for so long (R4). */
+    /** How long a prepared transaction remains able to commit (R4). */
     private static final long PREPARED_MICROS = 2_000_000;
 
     private Commits() {}
 
-    /** The whole transaction lies in this range. */
+    /** Commits a transaction that lies entirely in this range. */
     static Answer.Builder commit(RangeState state, Part part) {
         Answer.Builder refusal = certify(state, part);
         return refusal != null ? refusal : write(state, part);
@@ -56,10 +56,10 @@ final class Commits {
         return Messages.answer(Status.OK).setTimestamp(timestamp).setHolder(holder);
     }
 
-    /** This entry is the commit. The clock has heard all prepared timestamps (R3). */
+    /** Applies the entry that is the commit point. The clock already covers all prepare timestamps (R3). */
     static Answer.Builder decide(RangeState state, Decide decide) {
         if (state.clock > decide.getEnd()) {
-            return Messages.answer(Status.LATE); // Somebody may have been told that it is aborted (R4).
+            return Messages.answer(Status.LATE); // The transaction may have been reported as aborted (R4).
         }
         Answer.Builder answer = commit(state, decide.getPart());
         if (answer.getStatus() == Status.OK) {
@@ -77,7 +77,7 @@ final class Commits {
     static Answer.Builder finish(RangeState state, Decision decision) {
         Held held = state.holds.remove(decision.getTransaction());
         if (held != null && decision.getTimestamp() > 0) {
-            state.hear(decision.getTimestamp()); // Who takes the keys next must get a higher timestamp (R3).
+            state.hear(decision.getTimestamp()); // The next user of the keys must get a higher timestamp (R3).
             state.write(held.getPart(), decision.getTimestamp());
         }
         return Messages.answer(Status.OK);
@@ -88,7 +88,7 @@ final class Commits {
         return Messages.answer(Status.OK);
     }
 
-    /** An abort needs no note, since the clock never goes back (R4). */
+    /** Returns a transaction's outcome. An abort needs no record, because the clock never goes back (R4). */
     static Answer.Builder ask(RangeState state, Holder holder) {
         Decision decision = state.decided.get(holder.getTransaction());
         if (decision != null) {
@@ -97,13 +97,13 @@ final class Commits {
         return Messages.answer(state.clock > holder.getEnd() ? Status.LATE : Status.UNDECIDED);
     }
 
-    /** A transaction that has written nothing needs no entry (R10). */
+    /** Certifies a read-only transaction, which needs no log entry (R10). */
     static Answer.Builder check(RangeState state, Part part) {
         Answer.Builder refusal = certify(state, part);
         return refusal != null ? refusal : Messages.answer(Status.OK);
     }
 
-    /** {@return why a part cannot commit now; null if it can} */
+    /** {@return the rejection if a part cannot commit now, or null if it can} */
     private static Answer.@Nullable Builder certify(RangeState state, Part part) {
         for (Relied read : part.getReadsList()) {
             Span keys = Span.of(read.getKeys());
@@ -125,7 +125,7 @@ final class Commits {
                 return Messages.answer(Status.MOVED);
             }
             Held writer = state.holds.writer(key);
-            Held other = writer != null ? writer : state.holds.reader(key); // A held read counts, too (R2).
+            Held other = writer != null ? writer : state.holds.reader(key); // A held read also conflicts (R2).
             if (other != null) {
                 return held(key, other);
             }

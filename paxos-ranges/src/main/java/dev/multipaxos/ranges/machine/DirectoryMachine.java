@@ -26,19 +26,19 @@ import java.util.TreeMap;
 import java.util.function.Supplier;
 
 /**
- * The state machine of the directory: which range has which keys, and the transfers that are under way. A range takes
- * part in one transfer at a time.
+ * The directory's state machine. It maps keys to ranges and tracks the transfers in progress. A range takes part in one
+ * transfer at a time.
  */
 public final class DirectoryMachine implements StateMachine<Request, Answer> {
 
     private static final int RANGES_MAX = 100_000;
 
-    /** An answer has so many routes or transfers at most, which is 1 MiB with the longest keys. */
+    /** The maximum number of routes or transfers in a response, which is 1 MiB with the longest keys. */
     private static final int PAGE = 128;
 
     private final Supplier<Interval> clock;
 
-    /** By their starts; together they cover all keys. */
+    /** The routes by start key. Together they cover all keys. */
     private final NavigableMap<ByteString, Route> routes = new TreeMap<>(Span.ORDER);
 
     private final Map<Long, Transfer> transfers = new TreeMap<>();
@@ -46,9 +46,8 @@ public final class DirectoryMachine implements StateMachine<Request, Answer> {
     private long lastTransfer;
 
     /**
-     * Makes a directory with one range.
-     *
-     * @param clock this host's, which is lent to clients; no command depends on it
+     * Creates a directory with one range.
+     * @param clock this host's clock, which clients query; no command depends on it
      */
     public DirectoryMachine(Supplier<Interval> clock) {
         this.clock = clock;
@@ -117,20 +116,20 @@ public final class DirectoryMachine implements StateMachine<Request, Answer> {
         return Messages.answer(Status.OK).addTransfers(transfer);
     }
 
-    /** The receiver has a group. */
+    /** Records that the receiver's group exists. */
     private Answer.Builder onBegin(long id) {
         Transfer begun = transfers.computeIfPresent(
                 id, (key, transfer) -> transfer.toBuilder().setBegun(true).build());
         return Messages.answer(begun == null ? Status.DONE : Status.OK);
     }
 
-    /** The hosts take no further group. */
+    /** Cancels a transfer that has not begun, because the hosts accept no more groups. */
     private Answer.Builder onCancel(long id) {
         transfers.computeIfPresent(id, (key, transfer) -> transfer.getBegun() ? transfer : null);
         return Messages.answer(Status.OK);
     }
 
-    /** The receiver has the keys. */
+    /** Switches the route after the receiver has the keys. */
     private Answer.Builder onSwitch(long id) {
         Transfer transfer = transfers.get(id);
         if (transfer == null || transfer.getSwitched()) {
@@ -148,7 +147,7 @@ public final class DirectoryMachine implements StateMachine<Request, Answer> {
         return Messages.answer(Status.OK);
     }
 
-    /** The giver has let go of them. */
+    /** Ends a transfer after the source range has dropped the keys. */
     private Answer.Builder onEnd(long id) {
         transfers.computeIfPresent(id, (key, transfer) -> transfer.getSwitched() ? null : transfer);
         return Messages.answer(Status.OK);

@@ -17,13 +17,13 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/** The prepared transactions of a range, and the keys that they hold. Owned by the thread that applies. */
+/** The prepared transactions of a range and the keys that they hold. Owned by the apply thread. */
 final class Holds {
 
     private final Map<Long, Held> byTransaction = new TreeMap<>();
     private final NavigableMap<ByteString, Held> writes = new TreeMap<>(Span.ORDER);
 
-    // Who has read a key or a span; the lowest id counts first, so that all members name the same one.
+    // The transactions that read a key or span, ordered by id so that all members report the same one.
     private final Map<ByteString, NavigableSet<Long>> keyReaders = new HashMap<>();
     private final Map<Long, NavigableMap<ByteString, Span>> spansByReader = new TreeMap<>();
 
@@ -47,8 +47,8 @@ final class Holds {
     }
 
     /**
-     * {@return by their starts, the spans that lie within no other} The last one that begins at or below a key ends
-     * last.
+     * {@return the spans that no other span contains, by start key} Of those that start at or below a key, the last one
+     * also ends last.
      */
     private static NavigableMap<ByteString, Span> outermost(List<Span> spans) {
         spans.sort(Comparator.comparing(Span::start, Span.ORDER));
@@ -61,7 +61,10 @@ final class Holds {
         return byStart;
     }
 
-    /** Lets go. {@return what was held; null if nothing was} */
+    /**
+     * Releases a transaction's keys.
+     * @return the prepared transaction, or null if there was none
+     */
     @Nullable
     Held remove(long transaction) {
         Held held = byTransaction.remove(transaction);
@@ -86,12 +89,12 @@ final class Holds {
         return byTransaction.values();
     }
 
-    /** {@return the keys of a span that are held for writing, and by whom} */
+    /** {@return the keys in a span that are held for writing, with their holders} */
     SortedMap<ByteString, Held> writesIn(Span span) {
         return writes.subMap(span.start(), span.end());
     }
 
-    /** {@return of those who hold a write in a span, the one with the lowest timestamp; null if there is none} */
+    /** {@return the transaction with the lowest timestamp that holds a write in a span, or null} */
     @Nullable
     Held writer(Span span) {
         Held earliest = null;
@@ -110,7 +113,7 @@ final class Holds {
         return writes.get(key);
     }
 
-    /** {@return one who holds a key for reading; null if there is none} */
+    /** {@return a transaction that holds the key for reading, or null} */
     @Nullable
     Held reader(ByteString key) {
         NavigableSet<Long> readers = keyReaders.get(key);
@@ -126,7 +129,7 @@ final class Holds {
         return null;
     }
 
-    /** {@return one who holds anything in a span; null if there is none} */
+    /** {@return a transaction that holds any key in a span, or null} */
     @Nullable
     Held anybody(Span span) {
         Held writer = writer(span);

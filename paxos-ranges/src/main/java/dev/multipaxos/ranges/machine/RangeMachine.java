@@ -18,10 +18,10 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.function.Supplier;
 
-/** The state machine of one range. It refuses what makes no sense, and never throws. */
+/** The state machine of one range. It rejects invalid requests with a response and never throws. */
 public final class RangeMachine implements StateMachine<Request, Answer> {
 
-    /** A command's time may be so far ahead of the log's (R9). */
+    /** The maximum by which a command's time may be ahead of log time (R9). */
     private static final long AHEAD_MICROS_MAX = 5_000_000;
 
     /** No sum of timestamps below this one overflows. */
@@ -32,10 +32,9 @@ public final class RangeMachine implements StateMachine<Request, Answer> {
     private RangeState state;
 
     /**
-     * Makes an empty range.
-     *
+     * Creates an empty range.
      * @param name the name of its group
-     * @param status tells how the group is on this host, and never waits
+     * @param status returns the group's status on this host without blocking
      */
     public RangeMachine(String name, Supplier<Optional<GroupStatus>> status) {
         this.status = status;
@@ -136,7 +135,7 @@ public final class RangeMachine implements StateMachine<Request, Answer> {
         state = RangeState.restore(in);
     }
 
-    /** {@return a time as timestamps count it} */
+    /** {@return the instant as a timestamp, in microseconds since 1970} */
     public static long micros(Instant time) {
         return time.getEpochSecond() * 1_000_000 + time.getNano() / 1_000;
     }

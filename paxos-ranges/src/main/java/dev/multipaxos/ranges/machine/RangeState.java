@@ -23,10 +23,10 @@ import java.util.TreeMap;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
-/** All that a member of a range knows. Owned by the thread that applies. */
+/** The state of one replica of a range. Owned by the apply thread. */
 final class RangeState {
 
-    /** So long a version can be read after a newer one was written. */
+    /** How long a version remains readable after it is overwritten. */
     private static final long KEPT_MICROS = 60_000_000;
 
     private static final long STEP_MICROS_MIN = 100_000;
@@ -38,20 +38,20 @@ final class RangeState {
     final Holds holds = new Holds();
     final RecentWrites recent = new RecentWrites();
 
-    /** The commits that this range has decided, until all their other ranges have finished them. */
+    /** The commits that this range coordinated, kept until all other participants have finished them. */
     final Map<Long, Decision> decided = new TreeMap<>();
 
-    /** The highest timestamp that was given or heard; it never falls. */
+    /** The highest timestamp assigned or observed. It never decreases. */
     long clock;
 
-    // The clock was this at that time of the log.
+    // The clock and the log time at the last step of followLog.
     private long markedClock;
     private long markedLogTime;
 
-    /** These keys are read and written here. */
+    /** The keys that this range serves. */
     Span span;
 
-    // At most one of the two transfers is under way, and its id is above that of the last one.
+    // At most one of the two transfers is in progress, and its id is greater than lastTransfer.
     long lastTransfer;
 
     @Nullable
@@ -60,7 +60,7 @@ final class RangeState {
     @Nullable
     Arrival taking;
 
-    /** The clock when the keys that are given left the span; empty if they have not. */
+    /** The clock value when the outgoing keys left the span; empty until then. */
     OptionalLong sealedAt = OptionalLong.empty();
 
     RangeState(Span span) {
@@ -72,8 +72,9 @@ final class RangeState {
     }
 
     /**
-     * Raises the clock to the time of the log. One that is ahead of that goes on a tenth slower, so that ends still
-     * pass and versions grow old. Its steps are long beside the log's millisecond, and short beside a jump of the log.
+     * Advances the clock to log time. A clock that is already ahead advances 10% slower than log time, so that prepared
+     * transactions still expire and versions still age. The steps are long compared with the millisecond resolution of
+     * log time, and short compared with a jump of log time.
      */
     void followLog(long logTime) {
         hear(logTime);
@@ -84,12 +85,12 @@ final class RangeState {
         }
     }
 
-    /** {@return below this timestamp nothing can be read any more} */
+    /** {@return the lowest timestamp that can still be read} */
     long horizon() {
         return Math.max(clock - KEPT_MICROS, versions.completeFrom());
     }
 
-    /** {@return up to which timestamp no version can appear in a span any more (R1)} */
+    /** {@return the timestamp at or below which no new version can appear in a span (R1)} */
     long sure(Span keys) {
         Held writer = holds.writer(keys);
         return writer == null ? clock : writer.getTimestamp() - 1;
@@ -167,7 +168,7 @@ final class RangeState {
         return state;
     }
 
-    /** {@return a sum of the head and of some versions, which the seed chooses} */
+    /** {@return a checksum of the header and of a sample of versions chosen by the seed} */
     long digest(long seed) {
         CRC32C sum = new CRC32C();
         sum.update(head().build().toByteArray());

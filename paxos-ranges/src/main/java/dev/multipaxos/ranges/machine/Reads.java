@@ -12,13 +12,13 @@ import dev.multipaxos.ranges.wire.Span;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** How a member of a range answers those who read, from what it has executed. */
+/** Serves reads from the applied state of a range's replica. */
 final class Reads {
 
     /** A page ends when its keys and values have reached this size. */
     static final int PAGE_BYTES = 256 << 10;
 
-    /** A page ends when so many were looked at, which takes some milliseconds. */
+    /** The maximum number of keys examined for one page, which takes a few milliseconds. */
     static final int EXAMINED_MAX = 10_000;
 
     private Reads() {}
@@ -43,7 +43,7 @@ final class Reads {
         return writer == null ? page : page.setHolder(writer.getHolder());
     }
 
-    /** Keys that are sealed can be read as they were until then. */
+    /** Sealed keys remain readable at timestamps up to the seal. */
     private static boolean wasHereAt(RangeState state, Span keys, Read read) {
         return state.giving != null
                 && state.sealedAt.isPresent()

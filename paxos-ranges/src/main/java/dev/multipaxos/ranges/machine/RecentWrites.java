@@ -7,8 +7,8 @@ import java.util.Deque;
 import java.util.stream.Stream;
 
 /**
- * The last versions that were written, for caches and transfers that ask what has changed. Only queries see them, so
- * members need not have the same. Owned by the thread that applies.
+ * The most recently written versions, for caches and transfers that request changes. Only queries read them, so they
+ * may differ between members. Owned by the apply thread.
  */
 final class RecentWrites {
 
@@ -27,7 +27,7 @@ final class RecentWrites {
         }
     }
 
-    /** Forgets those that are older than any that may be read. */
+    /** Discards the versions at or below the read horizon. */
     void collect(long horizon) {
         while (!versions.isEmpty() && versions.getFirst().getTimestamp() <= horizon) {
             forgetOldest();
@@ -40,7 +40,7 @@ final class RecentWrites {
         completeAbove = Math.max(completeAbove, oldest.getTimestamp());
     }
 
-    /** Versions up to a timestamp have come from elsewhere. */
+    /** Records that versions up to a timestamp arrived by a snapshot or transfer and are not listed here. */
     void missed(long upTo) {
         completeAbove = Math.max(completeAbove, upTo);
     }

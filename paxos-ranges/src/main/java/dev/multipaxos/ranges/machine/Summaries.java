@@ -9,12 +9,12 @@ import java.util.function.Function;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
-/** What a member of a range tells about itself, and where it would split. */
+/** Builds the summary that a range's replica reports, including its split point. */
 final class Summaries {
 
     private static final int LISTED_MAX = 1_024;
 
-    /** Each half of a split gets at least one in so many of the bytes or calls. */
+    /** Each half of a split gets at least 1/SHARE_MIN of the bytes or requests. */
     private static final int SHARE_MIN = 10;
 
     private Summaries() {}

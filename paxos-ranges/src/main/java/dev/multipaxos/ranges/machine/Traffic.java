@@ -8,8 +8,8 @@ import java.util.Deque;
 import java.util.List;
 
 /**
- * How often a member of a range is called, and for which keys. No command depends on it, so members need not have the
- * same. Owned by the thread that applies.
+ * Counts the requests to a range's replica and samples their keys. No command depends on this state, so it may differ
+ * between members. Owned by the apply thread.
  */
 final class Traffic {
 
@@ -26,7 +26,7 @@ final class Traffic {
         }
     }
 
-    /** Counts a call, and takes each of its keys in turn for the sample. */
+    /** Counts a request and samples one of its keys, chosen round-robin. */
     void count(Part part) {
         int keys = part.getReadsCount() + part.getWritesCount();
         if (keys > 0) {
@@ -42,7 +42,7 @@ final class Traffic {
         return calls;
     }
 
-    /** {@return the keys of the last calls that lie in a span, in their order} */
+    /** {@return the sorted keys of the most recent requests that lie in a span} */
     List<ByteString> sample(Span span) {
         return sample.stream().filter(span::contains).sorted(Span.ORDER).toList();
     }

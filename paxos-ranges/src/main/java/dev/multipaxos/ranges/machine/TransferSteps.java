@@ -19,14 +19,15 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the two ranges of a transfer do. Several may drive it at once, and their messages may come arbitrarily late: so
- * each step names its transfer, can be repeated, and does nothing once that has ended here.
+ * The steps that the two ranges of a transfer execute. Several drivers may run concurrently, and their messages may be
+ * delayed arbitrarily. Each step therefore names its transfer, is idempotent, and does nothing once the transfer has
+ * ended in this range.
  */
 final class TransferSteps {
 
     private TransferSteps() {}
 
-    // ---- the range that gives
+    // ---- source range
 
     static Answer.Builder offer(RangeState state, Transfer transfer) {
         if (transfer.getId() <= state.lastTransfer) {
@@ -39,7 +40,7 @@ final class TransferSteps {
         return gives(state, transfer.getId()) ? Messages.answer(Status.OK) : unknown(state, transfer.getId());
     }
 
-    /** The answer's timestamp tells up to where a round that begins with this piece is complete. */
+    /** Returns one chunk. A copy round that starts with this chunk is complete up to the response's timestamp. */
     static Answer.Builder export(RangeState state, Export export) {
         if (!gives(state, export.getTransfer())) {
             return unknown(state, export.getTransfer());
@@ -111,7 +112,7 @@ final class TransferSteps {
         return Span.of(requireNonNull(state.giving).getKeys());
     }
 
-    // ---- the range that takes
+    // ---- receiving range
 
     static Answer.Builder expect(RangeState state, Arrival arrival) {
         Transfer transfer = arrival.getTransfer();
@@ -147,16 +148,15 @@ final class TransferSteps {
     }
 
     /**
-     * Takes the last piece, and the keys with it.
-     *
-     * @param giversClock the clock of the range that gives, when the last piece was read
+     * Applies the last chunk and takes ownership of the keys.
+     * @param giversClock the source range's clock when the last chunk was read
      */
     static Answer.Builder open(RangeState state, Arrival last, long giversClock) {
         Answer.Builder answer = receive(state, last);
         if (answer.getStatus() == Status.OK) {
             Transfer transfer = requireNonNull(state.taking).getTransfer();
             Span keys = Span.of(transfer.getKeys());
-            state.hear(giversClock); // No version may appear below what was read there.
+            state.hear(giversClock); // No version may appear below a timestamp already read at the source.
             state.versions.lackBelow(Math.min(last.getCompleteFrom(), state.clock));
             state.recent.missed(state.clock);
             state.span = state.span.isEmpty() ? keys : new Span(state.span.start(), keys.end());
@@ -166,7 +166,7 @@ final class TransferSteps {
         return answer;
     }
 
-    /** A late driver may create a group again that was removed. That one has another token, and so it gets no keys. */
+    /** A delayed driver may recreate a removed group. The new group has a different token, so it receives no keys. */
     private static @Nullable Arrival taking(RangeState state, Arrival step) {
         Arrival taking = state.taking;
         return taking != null

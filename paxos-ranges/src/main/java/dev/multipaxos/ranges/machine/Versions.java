@@ -15,18 +15,18 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The versions of a range's keys. Equal calls leave equal versions on all members, whether or not they were restored in
- * between. Owned by the thread that applies.
+ * The versions of a range's keys. The same calls produce the same versions on all members, whether or not a member
+ * restored a snapshot in between. Owned by the apply thread.
  */
 final class Versions {
 
-    /** The heap holds about so much for a version besides its key and value. */
+    /** The approximate heap usage of a version, excluding its key and value. */
     private static final int OVERHEAD_BYTES = 160;
 
-    /** Versions that newer ones hide go early when they take more, or one key could fill the heap. */
+    /** Above this size, overwritten versions are collected early; otherwise one key could fill the heap. */
     static final long HIDDEN_BYTES_MAX = 32 << 20;
 
-    /** One command removes about so many old versions at most, which takes some milliseconds. */
+    /** The approximate maximum number of old versions that one command removes, which takes a few milliseconds. */
     private static final int COLLECTED_MAX = 16_384;
 
     /** By key, and the newest version of a key first. */
@@ -46,7 +46,7 @@ final class Versions {
     private long hiddenBytes;
     private long completeFrom;
 
-    /** Adds a version, unless it is there. */
+    /** Adds a version unless it is already present. */
     void add(Version version) {
         if (!all.add(version)) {
             return;
@@ -84,24 +84,24 @@ final class Versions {
         return span.isOneKey() ? null : within(span, all.higher(place(before.getKey(), Long.MIN_VALUE)));
     }
 
-    /** {@return all versions in a span that has keys, as a view} */
+    /** {@return a view of all versions in a non-empty span} */
     NavigableSet<Version> in(Span span) {
         return all.subSet(place(span.start(), Long.MAX_VALUE), true, place(span.end(), Long.MAX_VALUE), false);
     }
 
     /**
-     * Removes versions that nobody can see who reads at a timestamp or above, and younger ones while too many are
-     * hidden.
-     *
-     * @param clock nothing is removed that can be seen at this timestamp
-     * @param keepsDeletions true during a transfer, whose receiver would otherwise keep what was deleted meanwhile
+     * Removes versions that are invisible to reads at or above a timestamp, and newer ones while overwritten versions
+     * exceed their size limit.
+     * @param clock no version that is visible at this timestamp is removed
+     * @param keepsDeletions true during a transfer, whose receiver would otherwise keep keys that were deleted
+     *     meanwhile
      */
     void collect(long oldest, long clock, boolean keepsDeletions) {
         if (!keepsDeletions) {
             hiding.addAll(keptDeletions);
             keptDeletions.clear();
         }
-        int count = all.size(); // Only what is removed counts, since a restored member has fewer that remove nothing.
+        int count = all.size(); // Count only removals, because a restored member has fewer entries that remove nothing.
         while (!hiding.isEmpty()
                 && hiding.element().getTimestamp() <= (hiddenBytes > HIDDEN_BYTES_MAX ? clock : oldest)
                 && count - all.size() < COLLECTED_MAX) {
@@ -119,7 +119,7 @@ final class Versions {
         }
     }
 
-    /** {@return from this timestamp on nothing that can be seen was removed, and above it no deletion} */
+    /** {@return the timestamp from which no visible version, and above which no deletion, has been removed} */
     long completeFrom() {
         return completeFrom;
     }
@@ -133,7 +133,7 @@ final class Versions {
         return !hiding.isEmpty();
     }
 
-    /** Removes all versions in a span that has keys. */
+    /** Removes all versions in a non-empty span. */
     void drop(Span span) {
         NavigableSet<Version> dropped = in(span);
         Version before = null;
@@ -147,7 +147,7 @@ final class Versions {
         keptDeletions.removeIf(version -> span.contains(version.getKey()));
     }
 
-    /** {@return about how much of the heap they take} */
+    /** {@return the approximate heap usage of all versions} */
     long bytes() {
         return bytes;
     }
@@ -161,8 +161,8 @@ final class Versions {
     }
 
     /**
-     * {@return the versions from some key on} The key is found by choosing byte after byte among those that occur, so
-     * each key can be reached without walking to it.
+     * {@return the versions starting at a random key} The key is chosen byte by byte among the existing keys, so any
+     * key can be reached without iterating to it.
      */
     Stream<Version> fromAnywhere(SplittableRandom random) {
         NavigableSet<Version> among = all;

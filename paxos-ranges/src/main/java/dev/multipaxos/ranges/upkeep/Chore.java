@@ -7,14 +7,14 @@ import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Work that is begun again at a later tick, once it has ended or failed. It is begun by one thread at a time. */
+/** A background task that a later tick restarts once it has completed or failed. Started by one thread at a time. */
 final class Chore {
 
     private static final Logger LOG = LoggerFactory.getLogger(Chore.class);
 
     private final String what;
     private CompletableFuture<?> last = Futures.done();
-    private volatile long failures; // in a row
+    private volatile long failures; // consecutive
 
     Chore(String what) {
         this.what = what;
@@ -25,7 +25,8 @@ final class Chore {
             last = Futures.done().thenCompose(nothing -> work.get()).whenComplete((result, failure) -> {
                 long count = failure == null ? 0 : failures + 1;
                 failures = count;
-                // One failure is what an election or a restart looks like; the more there are, the rarer they are told.
+                // A single failure is normal during an election or restart. Repeated failures are logged exponentially
+                // less often.
                 if (failure != null && !(Futures.cause(failure) instanceof PaxosException) && count == 1) {
                     LOG.warn("{} has failed, and is tried again", what, Futures.cause(failure));
                 } else if (failure != null && count > 1 && Long.bitCount(count) == 1) {

@@ -5,22 +5,24 @@ import dev.multipaxos.ranges.wire.GroupNames;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-/** What upkeep needs of the host that it runs on. Groups go by the numbers of {@link GroupNames}. Nothing waits. */
+/**
+ * The host operations that maintenance needs. Groups are identified by the numbers of {@link GroupNames}. No method
+ * blocks.
+ */
 public interface Hosting {
 
     /**
      * A range that this host leads.
-     *
-     * @param range its number
-     * @param chosenUpTo how far its log has come
-     * @param isAwake whether it has had something to do a moment ago
+     * @param range the range number
+     * @param chosenUpTo the end of the chosen prefix of its log
+     * @param isAwake whether the range was recently active
      */
     record Led(int range, long chosenUpTo, boolean isAwake) {}
 
-    /** {@return the ranges that this host leads; wakes none} */
+    /** {@return the ranges that this host leads, without waking any} */
     List<Led> led();
 
-    /** {@return those of a host's groups that are ranges, and led by it} */
+    /** {@return the ranges among a host's groups that the host leads} */
     static List<Led> led(int host, List<GroupStatus> groups) {
         return groups.stream()
                 .filter(group -> group.type().equals(GroupNames.RANGE_TYPE)
@@ -31,7 +33,7 @@ public interface Hosting {
                 .toList();
     }
 
-    /** Creates a group, unless it is there. */
+    /** Creates a group unless it exists. */
     CompletableFuture<?> create(int group);
 
     CompletableFuture<?> remove(int range);

@@ -22,15 +22,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Looks after one range while this host leads it: finishes what clients have left, lets old versions go, and removes
- * the range when it is not needed any more. A range that rests and owes nothing is left alone. One look is under way at
- * a time, and owns the fields.
+ * Maintains one range while this host leads it: finishes abandoned transactions, triggers the collection of old
+ * versions, and removes the range when it is no longer needed. A quiescent range with no pending work is skipped. One
+ * check runs at a time and owns the fields.
  */
 final class Keeper {
 
     private static final Logger LOG = LoggerFactory.getLogger(Keeper.class);
 
-    /** A range without commands is told the time so often while it has old versions. */
+    /** The interval at which an idle range's clock is advanced while the range has old versions. */
     private static final long HEAR_EVERY_NANOS = 5_000_000_000L;
 
     private final Caller caller;
@@ -39,13 +39,13 @@ final class Keeper {
     private final int range;
     private final Sizing sizing;
 
-    // Sweeping waits for other ranges, and must not hold up the looks.
+    // Sweeping waits for other ranges and must not delay the checks.
     private final Chore looking;
     private final Chore sweeping;
 
     private long chosenUpTo = -1;
     private boolean isSettled;
-    private Set<Long> openBefore = Set.of(); // the transactions that were held or decided at the last look
+    private Set<Long> openBefore = Set.of(); // transactions held or decided at the previous check
     private long clock;
     private long clockMovedNanos;
 
@@ -70,7 +70,7 @@ final class Keeper {
         });
     }
 
-    /** A stale answer would leave the range alone with what it has been given since. */
+    /** Reads linearizably, because a stale summary could cause newer pending work to be skipped. */
     private CompletableFuture<Answer> describe() {
         return caller.describe(range, Groups.Reach.LINEARIZABLE, Measure.NOTHING);
     }
@@ -91,7 +91,9 @@ final class Keeper {
                 .thenRun(() -> isSettled = openBefore.isEmpty() && !summary.getHasOldVersions());
     }
 
-    /** What was there at the last look, too, has probably lost its client. */
+    /**
+     * Finishes the transactions that were already pending at the previous check, whose clients have probably failed.
+     */
     private CompletableFuture<Void> sweep(Summary summary, Set<Long> before) {
         return CompletableFuture.allOf(Stream.concat(
                         summary.getHoldersList().stream()
@@ -103,7 +105,7 @@ final class Keeper {
                 .toArray(CompletableFuture<?>[]::new));
     }
 
-    /** Old versions go with commands, so that all members keep the same. */
+    /** Only commands collect old versions, so that all members keep the same ones. */
     private CompletableFuture<?> age(Summary summary, long clockNow) {
         long nanos = caller.groups().nanoTime();
         if (clockNow != clock) {
@@ -116,8 +118,8 @@ final class Keeper {
     }
 
     /**
-     * A range that the directory has let go of never gets keys again, and so decides nothing more. Whoever asks it
-     * after its removal takes the transaction for aborted, so no commit may be left in it.
+     * A range that the directory no longer lists never receives keys again, so it coordinates no new commits. A query
+     * to a removed range treats the transaction as aborted, so the range must have no unfinished commit.
      */
     private CompletableFuture<Void> removeIfDone() {
         return caller.read(

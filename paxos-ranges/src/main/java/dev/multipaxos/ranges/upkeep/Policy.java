@@ -3,21 +3,20 @@ package dev.multipaxos.ranges.upkeep;
 import java.time.Duration;
 
 /**
- * When ranges split and merge by themselves; {@code RangeServer.Builder} explains each value.
- *
- * @param splitBytes a larger range splits
- * @param splitCallsPerSecond a busier range splits
- * @param splitAfter for how long it must have been so busy
- * @param mergeAfter for how long two small neighbours must have been quiet
+ * The thresholds for automatic splits and merges; {@code RangeServer.Builder} explains each value.
+ * @param splitBytes the size above which a range splits
+ * @param splitCallsPerSecond the request rate above which a range splits
+ * @param splitAfter how long that rate must be sustained
+ * @param mergeAfter how long two small adjacent ranges must have low load
  */
 public record Policy(long splitBytes, long splitCallsPerSecond, Duration splitAfter, Duration mergeAfter) {
 
-    /** {@return two neighbours merge only below this size, so that they do not split again soon} */
+    /** {@return the combined size below which two adjacent ranges may merge without soon splitting again} */
     long mergeBytes() {
         return splitBytes / 4;
     }
 
-    /** {@return two neighbours are quiet below this rate} */
+    /** {@return the combined request rate below which two adjacent ranges may merge} */
     double mergeCallsPerSecond() {
         return splitCallsPerSecond / 10.0;
     }

@@ -19,18 +19,18 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Says when one range is to split, or to merge into the one below. One look is under way at a time. */
+/** Decides when a range splits or merges into the preceding range. One check runs at a time. */
 final class Sizing {
 
     private static final Logger LOG = LoggerFactory.getLogger(Sizing.class);
 
-    /** A range that is too large and has not split is walked through again after so long. */
+    /** The interval between searches for a split point in an oversized range that has not split. */
     private static final long MIDDLE_EVERY_NANOS = 10_000_000_000L;
 
-    /** How many calls a range had had at some moment. */
+    /** A sample of a range's request counter. */
     private record Count(int range, long calls, long nanos) {
 
-        /** {@return the calls a second since an earlier count; infinite if the two cannot be compared} */
+        /** {@return the requests per second since an earlier sample; infinite if the two are not comparable} */
         double rateSince(@Nullable Count earlier) {
             return earlier == null || earlier.range != range || earlier.calls > calls
                     ? Double.POSITIVE_INFINITY
@@ -43,11 +43,11 @@ final class Sizing {
     private final int range;
 
     private @Nullable Count lastLook;
-    private long calmNanos; // when it was last seen below the rate that splits it
-    private long walkNanos; // when it may be walked through next, if it still has these keys
+    private long calmNanos; // when the rate was last below the split threshold
+    private long walkNanos; // the earliest time of the next search, unless the range's keys change
     private Keys walked = Keys.getDefaultInstance();
 
-    // Neighbours are compared every half of the time for which they must be quiet.
+    // Adjacent ranges are compared at intervals of half of mergeAfter.
     private long comparedNanos;
     private @Nullable Count own;
     private @Nullable Count below;
@@ -60,7 +60,7 @@ final class Sizing {
         this.comparedNanos = caller.groups().nanoTime();
     }
 
-    /** {@return whether it is time to compare the range with its neighbour, even if it rests} */
+    /** {@return whether it is time to compare the range with its neighbour, even if it is quiescent} */
     boolean isDue() {
         return range != GroupNames.FIRST
                 && caller.groups().nanoTime() - comparedNanos >= TimeUnit.NANOSECONDS.convert(policy.mergeAfter()) / 2;

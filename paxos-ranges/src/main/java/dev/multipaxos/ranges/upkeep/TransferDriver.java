@@ -24,19 +24,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Drives a transfer from wherever it stands to its end ({@code docs/internals/ranges.md}). It may stop at any step, and
- * several may run at once. One step is under way at a time, and owns the fields.
+ * Drives a transfer from its current step to completion ({@code docs/internals/ranges.md}). A driver may stop at any
+ * step, and several may run concurrently. One step runs at a time and owns the fields.
  */
 final class TransferDriver {
 
     private static final Logger LOG = LoggerFactory.getLogger(TransferDriver.class);
 
-    /** The keys are sealed when a round has copied less than this, or when writers keep ahead for so many rounds. */
+    /** The keys are sealed once a round copies fewer bytes than this, or after ROUNDS_MAX rounds. */
     private static final long LAST_ROUND_BYTES = 64 << 10;
 
     private static final int ROUNDS_MAX = 8;
 
-    /** Until the keys are sealed, a pause of so long follows each byte: at most 16 MB are copied in a second. */
+    /** The pause per copied byte until the keys are sealed, which limits copying to 16 MB/s. */
     private static final long NANOS_PER_BYTE = 62;
 
     private final Caller caller;
@@ -47,11 +47,11 @@ final class TransferDriver {
     private long copied; // The receiver has all versions up to this timestamp.
     private int rounds;
 
-    // These are of the round that is under way.
+    // The state of the current round.
     private long bytes;
     private @Nullable Answer firstPiece;
 
-    /** It begins when the keys are found held behind the seal. */
+    /** The backoff that starts when keys are found to be still held after the seal. */
     private @Nullable Patience draining;
 
     TransferDriver(Caller caller, Hosting hosting, Transfer transfer) {
@@ -71,7 +71,7 @@ final class TransferDriver {
                         .thenCompose(begun -> unlessDone(begun, this::goOn));
     }
 
-    /** A split that waits for room on the hosts would keep its range from the merge that makes room. */
+    /** Cancels a split that the hosts lack capacity for, because it would block the merge that frees capacity. */
     private CompletableFuture<Void> cancelIfRefused(Throwable failure) {
         if (!(Futures.cause(failure) instanceof PaxosException.NotExecuted refusal)) {
             return failedFuture(failure);
@@ -97,7 +97,7 @@ final class TransferDriver {
                         transfer.getTo()));
     }
 
-    /** Ends when the receiver has the keys. Each range says DONE only after that. */
+    /** Completes when the receiver has the keys. Neither range responds DONE before that. */
     private CompletableFuture<Void> handOver() {
         token = caller.groups().random();
         return step(transfer.getTo(), Request.newBuilder().setExpect(arrival()))
@@ -127,7 +127,9 @@ final class TransferDriver {
                         () -> piece.getStatus() == Status.HELD ? drain(piece.getHolder()) : send(export, piece)));
     }
 
-    /** Only what was so when a round began is sure to be in it, since its pieces are read one after the other. */
+    /**
+     * Chunks are read sequentially, so a round is only guaranteed to contain the versions that existed at its start.
+     */
     private CompletableFuture<Void> send(Export.Builder export, Answer piece) {
         Answer first = firstPiece == null ? piece : firstPiece;
         firstPiece = first;

@@ -21,12 +21,12 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * What a host does for the ranges that it leads. It keeps nothing that matters: each step is in a log, and whoever
- * leads next goes on. Ticks come from one thread at a time.
+ * Maintains the ranges that a host leads. It keeps no essential state: each step is recorded in a log, so the next
+ * leader can resume. Ticks come from one thread at a time.
  */
 public final class Upkeep {
 
-    /** {@link #tick} is to be called so often. */
+    /** The interval at which {@link #tick} must be called. */
     public static final Duration TICK = Duration.ofMillis(500);
 
     private final Caller caller;
@@ -62,7 +62,10 @@ public final class Upkeep {
         }
     }
 
-    /** Neither group is made anew if somebody has removed it: an empty one would claim keys that others have. */
+    /**
+     * Bootstraps the directory and the first range. Neither is recreated after it was removed, because an empty group
+     * would claim keys that other ranges own.
+     */
     private CompletableFuture<Void> found() {
         Request question = Request.newBuilder().setKnows(GroupNames.FIRST).build();
         return caller.groups()
@@ -86,7 +89,7 @@ public final class Upkeep {
                 .thenAccept(created -> {});
     }
 
-    /** Drives one transfer of those that a range of this host gives. They take turns, since one may be stuck. */
+    /** Drives one transfer whose source range this host leads. Transfers take turns, because one may be stuck. */
     private CompletableFuture<Void> transfer(Set<Integer> led) {
         Request.Builder question = Request.newBuilder().setTransfers(Nothing.getDefaultInstance());
         return caller.read(GroupNames.DIRECTORY, Groups.Reach.LEADER, question).thenCompose(answer -> {

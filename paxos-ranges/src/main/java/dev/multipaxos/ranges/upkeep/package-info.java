@@ -1,4 +1,4 @@
-/** What a host does for the ranges that it leads: sweep, split, merge, transfer. Not for applications. */
+/** Maintains the ranges that a host leads: cleanup, splits, merges and transfers. Not for applications. */
 @NullMarked
 package dev.multipaxos.ranges.upkeep;
 

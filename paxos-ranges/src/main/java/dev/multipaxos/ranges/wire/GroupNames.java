@@ -1,12 +1,12 @@
 package dev.multipaxos.ranges.wire;
 
-/** How the directory and the ranges are called on their hosts. These names stand in the hosts' catalog. */
+/** The group names of the directory and the ranges. These names are stored in the hosts' catalog. */
 public final class GroupNames {
 
-    /** The directory goes by this number where ranges go by theirs. */
+    /** The number that identifies the directory among the range numbers. */
     public static final int DIRECTORY = 0;
 
-    /** This range has all keys in the beginning, and the lowest ones for ever. */
+    /** The range that initially has all keys, and always has the lowest ones. */
     public static final int FIRST = 1;
 
     public static final String DIRECTORY_TYPE = "ranges/directory";

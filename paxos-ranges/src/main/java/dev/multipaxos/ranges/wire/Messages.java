@@ -15,7 +15,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.function.Predicate;
 
-/** How requests, answers and snapshots become bytes. What can be decoded can be executed, if only to be refused. */
+/** Encodes requests, responses and snapshots. Any request that decodes can be executed, if only to be rejected. */
 public final class Messages {
 
     public static final Codec<Request> REQUESTS =
@@ -61,7 +61,7 @@ public final class Messages {
         return answer(Status.INVALID).setText(why);
     }
 
-    /** {@return a snapshot of messages, which must not change any more} */
+    /** {@return a snapshot of the messages, which must not be modified afterwards} */
     public static Snapshot snapshot(MessageLite head, List<List<? extends MessageLite>> lists) {
         return out -> {
             CodedOutputStream coded = CodedOutputStream.newInstance(out);

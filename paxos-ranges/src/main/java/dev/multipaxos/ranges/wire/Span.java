@@ -6,8 +6,7 @@ import java.util.Comparator;
 import java.util.HexFormat;
 
 /**
- * The keys from {@code start} up to {@code end}, which is not one of them. Keys are ordered by their unsigned bytes.
- *
+ * The keys from {@code start}, inclusive, to {@code end}, exclusive. Keys are ordered by their unsigned bytes.
  * @param start the lowest key
  * @param end the lowest key above the span
  */
@@ -37,7 +36,7 @@ public record Span(ByteString start, ByteString end) {
                 : one.size() - other.size();
     }
 
-    /** {@return how many bytes two keys begin with alike} */
+    /** {@return the length of the common prefix of two keys} */
     public static int commonPrefix(ByteString one, ByteString other) {
         int shorter = Math.min(one.size(), other.size());
         int same = 0;
@@ -66,7 +65,7 @@ public record Span(ByteString start, ByteString end) {
         return compare(start, key) <= 0 && compare(key, end) < 0;
     }
 
-    /** {@return whether the other span has keys, and all of them are in this one} */
+    /** {@return whether the other span is non-empty and lies entirely in this one} */
     public boolean contains(Span other) {
         return compare(start, other.start) <= 0 && compare(other.end, end) <= 0 && !other.isEmpty();
     }
@@ -75,17 +74,17 @@ public record Span(ByteString start, ByteString end) {
         return compare(start, other.end) < 0 && compare(other.start, end) < 0;
     }
 
-    /** {@return the keys from this one on} */
+    /** {@return the span from the given key to the end of this span} */
     public Span from(ByteString key) {
         return new Span(key, end);
     }
 
-    /** {@return the keys of the span that are below this one} */
+    /** {@return the part of this span below the given key} */
     public Span below(ByteString key) {
         return compare(key, end) < 0 ? new Span(start, key) : this;
     }
 
-    /** {@return a key for people: its table, a slash, and its text, or its bytes in hex if it is none} */
+    /** {@return a human-readable key: its table, a slash, and the key as text, or in hex if it is not text} */
     public static String show(ByteString key) {
         int name = 0;
         while (name < key.size() && key.byteAt(name) != 0) {

@@ -1,4 +1,4 @@
-/** What clients and ranges share: spans of keys, names of groups, codecs. Not for applications. */
+/** Types that clients and ranges share: key spans, group names and codecs. Not for applications. */
 @NullMarked
 package dev.multipaxos.ranges.wire;
 
