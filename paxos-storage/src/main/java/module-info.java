@@ -1,5 +1,5 @@
-/** The journal on a local disk: {@link dev.multipaxos.storage.FileStorage}. */
-@SuppressWarnings("module") // the simulator that brings its own disk is compiled after this module
+/** Stores the journal (write-ahead log) on a local disk: {@link dev.multipaxos.storage.FileStorage}. */
+@SuppressWarnings("module") // The simulator, which provides its own disk, is compiled after this module.
 module dev.multipaxos.storage {
     requires static transitive org.jspecify;
     requires transitive dev.multipaxos;

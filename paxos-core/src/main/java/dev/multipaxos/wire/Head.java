@@ -11,33 +11,26 @@ import dev.multipaxos.bytes.Bytes;
 import java.io.IOException;
 import java.util.List;
 
-/** The fields of heads, one by one, for those that are read by hand; {@link HeadWriter} writes them. */
+/**
+ * Helpers for hand-written decoders of heads (the Protocol Buffers headers of frames and records). {@link HeadWriter}
+ * is the encoding counterpart.
+ */
 final class Head {
-    /** The field numbers in which a head says of what kind it is; others are its envelope. */
+    /** The range of field numbers that identify the message kind. All other fields belong to the envelope. */
     private static final int FIRST_KIND = 16;
 
     private static final int LAST_KIND = 127;
 
     private Head() {}
 
-    /**
-     * Puts the length before a head.
-     *
-     * @param content the head, of a generated class
-     * @return both
-     */
+    /** Encodes a generated message as a length-prefixed head. */
     static Bytes delimited(MessageLite content) {
         HeadWriter out = new HeadWriter(content.getSerializedSize());
         out.fields(content);
         return out.finish();
     }
 
-    /**
-     * Puts the parts of a body one after the other.
-     *
-     * @param parts the parts
-     * @return a copy, unless there is but one
-     */
+    /** Concatenates the parts of a body. The result is a copy unless there is only one part. */
     static Bytes concatenated(List<Bytes> parts) {
         if (parts.size() == 1) {
             return parts.get(0);
@@ -56,10 +49,10 @@ final class Head {
     }
 
     /**
-     * Begins to read a field that holds a message.
+     * Starts reading an embedded message.
      *
-     * @param in stands behind the tag
-     * @return what {@link #endMessage} needs
+     * @param in positioned after the tag
+     * @return the outer limit, to pass to {@link #endMessage}
      */
     static int enterMessage(CodedInputStream in) throws IOException {
         return in.pushLimit(in.readRawVarint32());
@@ -71,11 +64,10 @@ final class Head {
     }
 
     /**
-     * Tells a field that says what a head is about from one of its envelope.
+     * Distinguishes the field that holds the message from the envelope fields.
      *
-     * @param tag the tag of the field
-     * @return its number, if it is what the head is about; else 0
-     * @throws WireException if it is that and no message
+     * @return the field number if it identifies the message kind, otherwise 0
+     * @throws WireException if the number identifies a kind but the field is not length-delimited
      */
     static int kind(int tag) throws WireException {
         int field = WireFormat.getTagFieldNumber(tag);
@@ -88,64 +80,39 @@ final class Head {
         return field;
     }
 
-    /**
-     * Refuses what this version does not understand.
-     *
-     * @param what what it is
-     * @param kind the number that says of what kind
-     * @return an exception to throw
-     */
+    /** Returns the exception for a kind number that this version does not know. */
     static WireException unknownKind(String what, int kind) {
         return bad(what + " " + kind + " is of an unknown kind; the sender may be newer");
     }
 
     /**
-     * Reads a field that holds a message, by its generated class.
+     * Reads an embedded message with its generated parser.
      *
-     * @param in stands behind the tag
-     * @param parser one of {@link #parser}
+     * @param in positioned after the tag
+     * @param parser a parser returned by {@link #parser}
      */
     static <T extends MessageLite> T readMessage(CodedInputStream in, Parser<T> parser) throws IOException {
         return in.readMessage(parser, ExtensionRegistryLite.getEmptyRegistry());
     }
 
-    /**
-     * Makes a parser that does not keep what it does not know: bytes off the wire do not choose what is allocated.
-     *
-     * @param parser a generated parser
-     */
+    /** Wraps a generated parser to discard unknown fields, so that untrusted input cannot control allocation. */
     static <T extends Message> Parser<T> parser(Parser<T> parser) {
         return DiscardUnknownFieldsParser.wrap(parser);
     }
 
-    /**
-     * Passes over a field that this version does not know.
-     *
-     * @param in stands behind the tag
-     * @param tag the tag
-     */
+    /** Skips an unknown field whose tag has just been read. */
     static void skip(CodedInputStream in, int tag) throws IOException {
         if (!in.skipField(tag)) {
             throw bad("a group ends that did not begin");
         }
     }
 
-    /**
-     * Complains of what cannot be.
-     *
-     * @param what what is wrong
-     * @return an exception to throw
-     */
+    /** Returns the exception for invalid input. */
     static WireException bad(String what) {
         return new WireException(what, null);
     }
 
-    /**
-     * Refuses a slot below the first.
-     *
-     * @param slot the slot
-     * @return the slot
-     */
+    /** Checks that a slot is at least 1, and returns it. */
     static long slot(long slot) throws WireException {
         if (slot < 1) {
             throw bad("slot " + slot + " is below 1");
@@ -153,13 +120,7 @@ final class Head {
         return slot;
     }
 
-    /**
-     * Refuses a negative number.
-     *
-     * @param what what it counts
-     * @param number the number
-     * @return the number
-     */
+    /** Checks that a number is not negative, and returns it. */
     static long notNegative(String what, long number) throws WireException {
         if (number < 0) {
             throw bad(what + " is " + number);
@@ -167,12 +128,7 @@ final class Head {
         return number;
     }
 
-    /**
-     * Refuses a group's id that is 0 or negative.
-     *
-     * @param group the id
-     * @return the id
-     */
+    /** Checks that a group id is positive, and returns it. */
     static int group(int group) throws WireException {
         if (group < 1) {
             throw bad("group " + group + ", but ids begin at 1");
@@ -180,13 +136,7 @@ final class Head {
         return group;
     }
 
-    /**
-     * Refuses a node's id that is 0 or negative.
-     *
-     * @param what whose it is
-     * @param node the id
-     * @return the id
-     */
+    /** Checks that a node id is positive, and returns it. */
     static int node(String what, int node) throws WireException {
         if (node < 1) {
             throw bad(what + " is node " + node + ", but ids begin at 1");
@@ -194,13 +144,7 @@ final class Head {
         return node;
     }
 
-    /**
-     * Makes one exception of all that a parser may complain of.
-     *
-     * @param what what was parsed
-     * @param complaint the complaint
-     * @return an exception to throw
-     */
+    /** Converts any parser failure to a {@link WireException}. */
     static WireException invalid(String what, IOException complaint) {
         return complaint instanceof WireException wire
                 ? wire

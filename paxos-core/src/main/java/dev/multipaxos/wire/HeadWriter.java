@@ -6,33 +6,33 @@ import dev.multipaxos.bytes.Bytes;
 import java.util.Arrays;
 
 /**
- * Writes a head behind its length, field by field, as the generated classes of the schema do: zeros are left out, and
- * the caller keeps the fields in ascending order. The length of a message is filled in when the message ends, so
- * nothing is measured beforehand. That leaves less code for the JIT compiler, which has to compile it into every place
- * that sends or stores something.
+ * Writes a length-prefixed head field by field, in the same encoding as the generated classes: zero values are omitted,
+ * and the caller writes the fields in ascending order. A message's length is filled in when the message ends, so no
+ * sizes are computed in advance. This leaves less code for the JIT compiler to inline wherever a message is sent or
+ * stored.
  *
  * <p>Not thread-safe.
  */
 final class HeadWriter {
 
-    /** A tag and a number. */
+    /** The maximum size of a tag and a number. */
     private static final int FIELD_BYTES_MAX = 15;
 
-    /** Enough for the heads that flow while nothing goes wrong. */
+    /** The initial capacity, which is enough for the heads of normal operation. */
     private static final int BYTES_AT_FIRST = 80;
 
-    /** Where the head begins, if its length takes one byte. */
+    /** The offset of the head if its length takes one byte. */
     private static final int HEAD = 1;
 
     private byte[] bytes;
     private int at = HEAD;
 
-    /** Begins a short head. */
+    /** Creates a writer for a short head. */
     HeadWriter() {
         this(BYTES_AT_FIRST);
     }
 
-    /** Begins a head that is expected to have so many bytes, besides one field with its length. */
+    /** Creates a writer with capacity for the expected size plus one field's tag and length. */
     HeadWriter(int expectedBytes) {
         bytes = new byte[HEAD + expectedBytes + FIELD_BYTES_MAX];
     }
@@ -55,19 +55,19 @@ final class HeadWriter {
         }
     }
 
-    /** Writes the next number of a packed field that has {@linkplain #begin begun}. */
+    /** Writes the next number of a packed field that was started with {@link #begin}. */
     void packed(long value) {
         room(FIELD_BYTES_MAX);
         varint(value);
     }
 
-    /** Writes all fields of a message of a generated class. */
+    /** Writes all fields of a generated message. */
     void fields(MessageLite message) {
         byte[] encoded = message.toByteArray();
         copy(encoded, 0, encoded.length);
     }
 
-    /** Writes all fields that another one has so far. */
+    /** Copies all fields that another writer has written so far. */
     void fields(HeadWriter other) {
         copy(other.bytes, HEAD, other.size());
     }
@@ -78,13 +78,17 @@ final class HeadWriter {
         at += length;
     }
 
-    /** Begins a field that holds a message, or packed numbers. {@return what {@link #end} needs} */
+    /**
+     * Starts an embedded message or a packed field.
+     *
+     * @return the offset to pass to {@link #end}
+     */
     int begin(int field) {
         tag(field, WireFormat.WIRETYPE_LENGTH_DELIMITED);
         return ++at;
     }
 
-    /** Ends the field that was begun last. */
+    /** Ends the most recently started field. */
     void end(int begun) {
         int length = at - begun;
         if (length < 0x80) {
@@ -94,7 +98,7 @@ final class HeadWriter {
         }
     }
 
-    /** Moves a message out of the way of a length that takes several bytes. */
+    /** Shifts a message to make space for a multi-byte length. */
     private void endLong(int begun, int length) {
         int more = (Integer.SIZE - 1 - Integer.numberOfLeadingZeros(length)) / 7;
         room(more);
@@ -109,12 +113,12 @@ final class HeadWriter {
         return at - HEAD;
     }
 
-    /** Forgets what was written. Not after {@link #finish}. */
+    /** Discards the written fields. Must not be called after {@link #finish}. */
     void clear() {
         at = HEAD;
     }
 
-    /** {@return the head with its length} Nothing more is written. */
+    /** {@return the length-prefixed head} The writer must not be used afterwards. */
     Bytes finish() {
         end(HEAD);
         return Bytes.wrap(bytes, 0, at);

@@ -3,34 +3,34 @@ package dev.multipaxos.wire;
 import dev.multipaxos.bytes.Bytes;
 import org.jspecify.annotations.Nullable;
 
-/** The first frame of a connection, in each direction. */
+/** The handshake: the first frame of a connection, in each direction. */
 public sealed interface Hello {
 
-    /** The version of everything on the wire that this library speaks. */
+    /** The version of the wire protocol that this library implements. */
     int PROTOCOL_VERSION = 1;
 
     /**
-     * A member greets a member.
+     * The handshake between two members.
      *
      * @param version the sender's {@link #PROTOCOL_VERSION}
-     * @param cluster the cluster, derived from the founding record
-     * @param group the group
+     * @param cluster the cluster id, derived from the founding record (the bootstrap configuration)
+     * @param group the group id
      * @param from the sender
-     * @param to whom it means to greet; 0 if it was dialled and does not know yet
-     * @param storageId the sender's storage
-     * @param bootCount how often it was opened
-     * @param position its durable journal position
+     * @param to the intended receiver; 0 if the sender accepted the connection and does not know its peer yet
+     * @param storageId the sender's storage id
+     * @param bootCount how many times that storage has been opened
+     * @param position the sender's durable journal position
      * @param foundingRecord the encoded founding record, byte for byte the same on all members
-     * @param lifeId another number in every life, which tells lives apart that a copied storage has counted alike; 0 if an earlier
-     *     version greets
-     * @param levels what the sender can read
-     * @param address where it can be reached, {@code host:port}; empty if an earlier version greets
+     * @param lifeId a number that differs in every run, and distinguishes runs of copied storages with the same boot
+     *     count; 0 from an earlier version
+     * @param levels the feature levels that the sender supports
+     * @param address the sender's address, {@code host:port}; empty from an earlier version
      * @param priority as {@link Contact#priority}
      * @param kind as {@link Contact#kind}
-     * @param firstChange the first change of the members that it knows of; 0 if none
+     * @param firstChange the first membership change that the sender knows of; 0 if none
      * @param zone as {@link Contact#zone}
      * @param instanceId the sender's {@link InstanceId}
-     * @param restartPoint the sender's restart point; null if an earlier version sends the handshake
+     * @param restartPoint the sender's restart point; null from an earlier version
      */
     record Member(
             int version,
@@ -92,25 +92,12 @@ public sealed interface Hello {
                     null);
         }
 
-        /** {@return where the sender can be reached, and what it is} */
+        /** {@return the sender's address and attributes} */
         public Contact contact() {
             return new Contact(from, address, bootCount, priority, kind, zone);
         }
 
-        /**
-         * Greets as the first version does, which says nothing of levels.
-         *
-         * @param version as above
-         * @param cluster as above
-         * @param group as above
-         * @param from as above
-         * @param to as above
-         * @param storageId as above
-         * @param bootCount as above
-         * @param position as above
-         * @param foundingRecord as above
-         * @param lifeId as above
-         */
+        /** Creates the handshake of the first version, which has no feature levels. */
         public Member(
                 int version,
                 long cluster,
@@ -143,52 +130,48 @@ public sealed interface Hello {
     }
 
     /**
-     * A client greets a member.
+     * The handshake that a client sends to a member.
      *
      * @param version the sender's {@link #PROTOCOL_VERSION}
-     * @param cluster the cluster that it expects, or 0 for whichever this is
-     * @param group the group
+     * @param cluster the expected cluster id, or 0 to accept any cluster
+     * @param group the group id
      */
     record Client(int version, long cluster, int group) implements Hello {}
 
     /**
-     * A member's answer to a greeting that it does not accept; the connection is closed after it.
+     * A member's rejection of a handshake. The connection is closed afterwards.
      *
      * @param version the sender's {@link #PROTOCOL_VERSION}
-     * @param reason for people: what is wrong and what to do
-     * @param exclusion null if the sender may be let in another time; else why it never will be
+     * @param reason a human-readable description of the problem and its remedy
+     * @param exclusion why the rejection is permanent; null if the peer may be accepted later
      */
     record Refusal(int version, String reason, @Nullable Exclusion exclusion) implements Hello {
 
-        /**
-         * Refuses for the moment.
-         *
-         * @param version the sender's {@link #PROTOCOL_VERSION}
-         * @param reason for people: what is wrong and what to do
-         */
+        /** Creates a temporary rejection. */
         public Refusal(int version, String reason) {
             this(version, reason, null);
         }
     }
 
-    /** Why a storage is never let in. */
+    /** The reason why a storage is rejected permanently. */
     enum Cause {
-        /** The sender has known the node by another storage first. */
+        /** The sender first knew the node with a different storage. */
         ANOTHER_STORAGE,
-        /** The sender has seen more of this storage than there is in it now. */
+        /** The storage is a stale copy: the sender has seen a later state of it. */
         OLD_COPY,
-        /** The node was a member, and was removed. */
+        /** The node was removed from the membership. */
         REMOVED
     }
 
     /**
-     * That a storage is never let in, and which: who hears it stops, and must not do so over what was meant for another.
+     * A permanent rejection. The receiver stops, so the record identifies the storage exactly: a node must not stop
+     * because of a rejection meant for another.
      *
-     * @param cause why
-     * @param cluster the cluster of both
-     * @param node the node that is refused
-     * @param storageId its storage
-     * @param bootCount the life of it that is refused
+     * @param cause the reason
+     * @param cluster the cluster of both nodes
+     * @param node the rejected node
+     * @param storageId its storage id
+     * @param bootCount the boot count of the rejected run
      */
     record Exclusion(Cause cause, long cluster, int node, long storageId, long bootCount) {}
 }

@@ -3,17 +3,17 @@ package dev.multipaxos.wire;
 import java.util.List;
 
 /**
- * What the catalog says of a host.
+ * The catalog's entry for a host.
  *
- * @param id its id
- * @param storageId the storage that it has for ever; 0 if it was retired before it had said so
- * @param types the names of the types of groups that it knows
- * @param groupsMax how many groups it takes
- * @param retired whether it is to have no groups, and then to go
+ * @param id the host id
+ * @param storageId the host's permanent storage id; 0 if the host was retired before it reported one
+ * @param types the names of the group types that it supports
+ * @param groupsMax the maximum number of groups that it accepts
+ * @param retired whether the host is being drained of groups and then removed
  */
 public record HostEntry(int id, long storageId, List<String> types, int groupsMax, boolean retired) {
 
-    /** The highest id of a host. */
+    /** The maximum host id. */
     public static final int ID_MAX = 9_999;
 
     public HostEntry {

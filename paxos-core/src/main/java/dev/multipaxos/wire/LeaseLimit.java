@@ -1,9 +1,9 @@
 package dev.multipaxos.wire;
 
 /**
- * A record of the runtime: from now on this node may grant leases up to this length, and none that it granted before lasts; so after a
- * restart it promises nothing for so long. The last one counts.
+ * A runtime record that bounds the leases this node may grant from now on; no lease granted earlier outlasts the bound.
+ * After a restart, the node makes no promise for this long. The latest record applies.
  *
- * @param nanos the length, in nanoseconds; 0: it grants none
+ * @param nanos the maximum lease duration in nanoseconds; 0 if the node grants no leases
  */
 public record LeaseLimit(long nanos) implements RuntimeRecord {}

@@ -8,41 +8,41 @@ import dev.multipaxos.wire.proto.CommonProto;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What can be read: by one member, or by all of them ({@code docs/guide/upgrading.md}). Each number stands for all
- * below it too, and 0 for what every version can.
+ * The feature levels that one member, or all members, support ({@code docs/guide/upgrading.md}). Each number includes
+ * all lower ones, and 0 means what every version supports.
  *
- * @param level what the library knows: 0 is the first version, 1 knows {@link Command.Kind#RAISE}, 2 changes of the
- *     members and {@link dev.multipaxos.core.Message.TakeOver}, 3 members that have zones, 4 {@link
- *     dev.multipaxos.core.Message.QuorumRead} and reads of a certain age, 5 timers and ended sessions of a state
- *     machine, 6 {@link Edge.CopyDigest}, 7 the {@link StoreBinding}, which it verifies at startup
- * @param version the application's version, as it says itself
- * @param valueBytes the largest command; 0: as the cluster was founded
- * @param frameBytes the largest frame; 0: as the cluster was founded
+ * @param level the library's feature level: 0 is the first version, 1 adds {@link Command.Kind#RAISE}, 2 membership
+ *     changes and {@link dev.multipaxos.core.Message.TakeOver}, 3 zones, 4 {@link
+ *     dev.multipaxos.core.Message.QuorumRead} and bounded-staleness reads, 5 timers and session-end events for a state
+ *     machine, 6 {@link Edge.CopyDigest}, 7 the {@link StoreBinding}, which is verified at startup
+ * @param version the version that the application declares
+ * @param valueBytes the maximum command size; 0 means the size set at bootstrap
+ * @param frameBytes the maximum frame size; 0 means the size set at bootstrap
  */
 public record Levels(int level, int version, int valueBytes, int frameBytes) {
 
-    /** What this version of the library knows. */
+    /** The feature level of this version of the library. */
     public static final int KNOWN = 7;
 
-    /** What every member can read, whatever its version. */
+    /** The levels that every version supports. */
     public static final Levels NONE = new Levels(0, 0, 0, 0);
 
-    /** What it takes to read that these were raised. */
+    /** The level required to read a command that raises the levels. */
     private static final int RAISE = 1;
 
-    /** What it takes to read a change of the members, and to take over. */
+    /** Required for membership changes and leadership transfer. */
     public static final Levels MEMBERS = new Levels(2, 0, 0, 0);
 
-    /** What it takes to count zones. */
+    /** Required for zone-based quorums. */
     public static final Levels ZONES = new Levels(3, 0, 0, 0);
 
-    /** What it takes to answer reads without a leader, and reads of a certain age. */
+    /** Required for leaderless reads and bounded-staleness reads. */
     public static final Levels READS = new Levels(4, 0, 0, 0);
 
-    /** What it takes to tell a state machine of timers and ended sessions. */
+    /** Required to notify a state machine of timers and ended sessions. */
     public static final Levels EVENTS = new Levels(5, 0, 0, 0);
 
-    /** What it takes to compare copies of the state. */
+    /** Required to detect divergence between replicas. */
     public static final Levels COPIES = new Levels(6, 0, 0, 0);
 
     /** A node of this level does not start on the store of another cluster. */
@@ -50,17 +50,12 @@ public record Levels(int level, int version, int valueBytes, int frameBytes) {
 
     private static final Parser<CommonProto.Levels> PARSER = Head.parser(CommonProto.Levels.parser());
 
-    /**
-     * Says what it takes to count with some members.
-     *
-     * @param members the members
-     * @return what every one of them must be able to read
-     */
+    /** Returns the levels that every member of a configuration must support. */
     public static Levels of(Configuration members) {
         return members.hasZones() ? ZONES : MEMBERS;
     }
 
-    /** Written out, as each turn of the event loop compares: what a record brings is slow until it is compiled. */
+    /** Hand-written because every event loop turn calls it, and a record's generated method is slow until compiled. */
     @Override
     public boolean equals(@Nullable Object other) {
         return other instanceof Levels that
@@ -75,12 +70,7 @@ public record Levels(int level, int version, int valueBytes, int frameBytes) {
         return 31 * (31 * (31 * level + version) + valueBytes) + frameBytes;
     }
 
-    /**
-     * Computes what both can read.
-     *
-     * @param other the other's
-     * @return the lower number of each
-     */
+    /** Returns the levels that both sides support: the minimum of each number. */
     public Levels common(Levels other) {
         return new Levels(
                 Math.min(level, other.level),
@@ -89,12 +79,7 @@ public record Levels(int level, int version, int valueBytes, int frameBytes) {
                 Math.min(frameBytes, other.frameBytes));
     }
 
-    /**
-     * Adds what else can be read.
-     *
-     * @param other what
-     * @return the higher number of each
-     */
+    /** Returns the maximum of each number. */
     public Levels raisedTo(Levels other) {
         return new Levels(
                 Math.max(level, other.level),
@@ -103,22 +88,17 @@ public record Levels(int level, int version, int valueBytes, int frameBytes) {
                 Math.max(frameBytes, other.frameBytes));
     }
 
-    /** {@return the same, of the library no more than it takes to read it} */
+    /** {@return these levels, with the library level capped at the one required to read a raise command} */
     public Levels asRaised() {
         return new Levels(Math.min(level, RAISE), version, valueBytes, frameBytes);
     }
 
-    /**
-     * Tells whether whoever can read this can read what needs another.
-     *
-     * @param needed the other
-     * @return whether no number of that is higher
-     */
+    /** Returns whether each number is at least as high as the required one. */
     public boolean covers(Levels needed) {
         return raisedTo(needed).equals(this);
     }
 
-    /** {@return what an operator knows it by} */
+    /** {@return a description for operators} */
     @Override
     public String toString() {
         return "version " + version + " of the application"
@@ -144,17 +124,15 @@ public record Levels(int level, int version, int valueBytes, int frameBytes) {
                 (int) Head.notNegative("the largest frame", proto.getFrameBytesMax()));
     }
 
-    /** {@return the encoding, as it is a command's payload} */
+    /** {@return the encoding used as a command's payload} */
     public Bytes encode() {
         return Bytes.wrap(toProto().toByteArray());
     }
 
     /**
-     * Reads what {@link #encode} wrote.
+     * Decodes untrusted bytes in the format of {@link #encode}.
      *
-     * @param bytes anything at all may be in it
-     * @return the levels
-     * @throws WireException if it is not valid
+     * @throws WireException if the bytes are invalid
      */
     public static Levels decode(Bytes bytes) throws WireException {
         try {
@@ -165,10 +143,10 @@ public record Levels(int level, int version, int valueBytes, int frameBytes) {
     }
 
     /**
-     * Finds a {@link Command.Kind#RAISE}, which stands alone in its batch.
+     * Finds a {@link Command.Kind#RAISE}, which is always the only command in its batch.
      *
-     * @param commands a batch, perhaps of somebody who sends anything at all
-     * @return to what it raises; null if it does not
+     * @param commands a batch, which may be malformed
+     * @return the new levels; null if the batch does not raise them
      */
     public static @Nullable Levels raisedBy(Bytes commands) {
         if (!Commands.mayRaise(commands)) {
@@ -178,7 +156,7 @@ public record Levels(int level, int version, int valueBytes, int frameBytes) {
             CommandReader command = new CommandReader(commands);
             return command.next() ? decode(command.payload()) : null;
         } catch (WireException e) {
-            return null; // whoever executes it says so
+            return null; // The error is reported when the batch is executed.
         }
     }
 }

@@ -8,20 +8,14 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * What is chosen in some slots, one behind the other, as a member sends it to an operator and as a backup keeps it:
- * each slot is a record {@link Record.Chosen} of the journal behind its length (4 bytes, big-endian).
+ * Encodes the chosen values of consecutive slots, as a member sends them to an operator and as a backup stores them.
+ * Each slot is a {@link Record.Chosen} journal record, prefixed with its length (4 bytes, big-endian).
  */
 public final class LogPart {
 
     private LogPart() {}
 
-    /**
-     * Encodes chosen values.
-     *
-     * @param fromSlot the slot of the first
-     * @param values what is chosen there and in the slots behind it
-     * @return the encoding
-     */
+    /** Encodes the values chosen in consecutive slots, starting at {@code fromSlot}. */
     public static Bytes encode(long fromSlot, List<Value> values) {
         List<Bytes> parts = new ArrayList<>(3 * values.size());
         long slot = fromSlot;
@@ -39,11 +33,9 @@ public final class LogPart {
     }
 
     /**
-     * Decodes chosen values.
+     * Decodes untrusted bytes into the chosen values of consecutive slots.
      *
-     * @param bytes the encoding; anything at all may be in it
-     * @return what is chosen, each slot one behind the one before
-     * @throws WireException if it is not valid
+     * @throws WireException if the bytes are invalid
      */
     public static List<Record.Chosen> decode(Bytes bytes) throws WireException {
         List<Record.Chosen> all = new ArrayList<>();

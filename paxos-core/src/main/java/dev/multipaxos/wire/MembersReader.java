@@ -19,8 +19,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads what {@link RegisterCodec} writes of the members. Its lists are read one by one: so many empty elements fit
- * into few bytes that they must be counted before they are made.
+ * Decodes the membership data that {@link RegisterCodec} encodes. Lists are read element by element and counted before
+ * allocation, because a few bytes can encode very many empty elements.
  */
 final class MembersReader {
 
@@ -35,7 +35,7 @@ final class MembersReader {
     private static final Parser<MembersProto.Voter> VOTER = Head.parser(MembersProto.Voter.parser());
     private static final Parser<MembersProto.Change> CHANGE = Head.parser(MembersProto.Change.parser());
 
-    private long[] named = new long[8]; // bounds of ranges, so far as they were read
+    private long[] named = new long[8]; // the range bounds read so far
     private int namedCount;
 
     private MembersReader() {}

@@ -14,14 +14,14 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Reads what the heads of frames between members say of a {@link Message}, and refuses what no member says. Messages that
- * flow while nothing goes wrong are read by hand, for speed; messages with lists too, so that an element is checked before
- * the next one is allocated. The others go through the generated classes.
+ * Decodes a {@link Message} from the head of a peer frame, and rejects values that no correct member sends. The
+ * messages of normal operation are decoded by hand for speed. So are messages with lists, so that each element is
+ * validated before the next is allocated. All others use the generated classes.
  */
 final class MessageReader {
     /**
-     * More ranges than this are refused, because a set of ranges is built one by one, which takes the square of their number.
-     * A member that votes in every other slot of a ring of the default size names as many.
+     * The maximum number of slot ranges in a message. A set of ranges is built one range at a time, which takes
+     * quadratic time. A member that votes in every other slot of a default-sized ring reaches this number.
      */
     static final int RANGES_MAX = 1024;
 
@@ -174,7 +174,7 @@ final class MessageReader {
         return slots;
     }
 
-    /** Reads a heartbeat or the answer to one: their fields have the same numbers. */
+    /** Reads a heartbeat or its acknowledgement, which use the same field numbers. */
     private static Message beat(int kind, CodedInputStream in) throws IOException {
         int outer = Head.enterMessage(in);
         Ballot ballot = Ballot.ZERO;

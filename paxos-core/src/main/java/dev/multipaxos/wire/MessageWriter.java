@@ -7,8 +7,8 @@ import dev.multipaxos.wire.proto.PeerProto;
 import dev.multipaxos.wire.proto.PeerProto.PeerHead;
 
 /**
- * What the heads of frames between members say of a {@link Message}. The four that flow while nothing goes wrong are
- * written by hand: no builders, no copies. The others go through the generated classes.
+ * Encodes a {@link Message} in the head of a peer frame. The four messages of normal operation are encoded by hand,
+ * without builders or copies. All others use the generated classes.
  */
 final class MessageWriter {
 

@@ -10,9 +10,9 @@ import java.io.IOException;
 import java.util.List;
 
 /**
- * Frames between members: a head, which is its length as a varint and a {@code PeerHead} of the schema, and a body, which is
- * the raw bytes of the values. The body is shared with the journal and the frames to other members; only the head is made
- * anew for each receiver. Stateless; any thread.
+ * Encodes and decodes frames between members. A frame is a head (a varint length and a {@code PeerHead} of the schema)
+ * followed by a body (the raw bytes of the values). The body is shared with the journal and with the frames to other
+ * members; only the head is encoded per receiver. Stateless and thread-safe.
  */
 public final class PeerCodec {
     private static final int CLUSTER = PeerHead.CLUSTER_FIELD_NUMBER << 3 | WireFormat.WIRETYPE_FIXED64;
@@ -23,18 +23,12 @@ public final class PeerCodec {
     private static final int BOOT_COUNT = PeerHead.BOOT_COUNT_FIELD_NUMBER << 3 | WireFormat.WIRETYPE_VARINT;
     private static final int POSITION = PeerHead.POSITION_FIELD_NUMBER << 3 | WireFormat.WIRETYPE_VARINT;
 
-    /** Kinds from here on are edges, kinds below are the protocol's. */
+    /** Kinds from this number on are {@link Edge} messages; lower kinds are protocol messages. */
     private static final int FIRST_EDGE = PeerHead.FORWARD_FIELD_NUMBER;
 
     private PeerCodec() {}
 
-    /**
-     * Encodes the first part of a frame.
-     *
-     * @param envelope who sends it to whom
-     * @param message what it says
-     * @return the head with its length
-     */
+    /** Encodes the length-prefixed head of a protocol message's frame. */
     public static Bytes head(Envelope envelope, Message message) {
         HeadWriter out = begin(envelope);
         MessageWriter.write(message, out);
@@ -42,11 +36,10 @@ public final class PeerCodec {
     }
 
     /**
-     * Finds the second part of a frame.
+     * Returns the body of a protocol message's frame.
      *
-     * @param message what the frame says
-     * @return of an {@link Message.Accept} the commands, the same object; of a {@link Message.Promise} and a
-     *     {@link Message.CatchUpReply} the commands of all values, copied one after the other; else nothing
+     * @return for an {@link Message.Accept}, its commands without copying; for a {@link Message.Promise} or {@link
+     *     Message.CatchUpReply}, the concatenated commands of all values; otherwise empty
      */
     public static Bytes body(Message message) {
         if (message instanceof Message.Accept accept) {
@@ -60,13 +53,7 @@ public final class PeerCodec {
         return Bytes.EMPTY;
     }
 
-    /**
-     * Encodes the first part of a frame.
-     *
-     * @param envelope who sends it to whom
-     * @param edge what it says
-     * @return the head with its length
-     */
+    /** Encodes the length-prefixed head of an edge message's frame. */
     public static Bytes head(Envelope envelope, Edge edge) {
         HeadWriter out = begin(envelope);
         EdgeFields.of(edge).writeTo(out);
@@ -74,10 +61,10 @@ public final class PeerCodec {
     }
 
     /**
-     * Finds the second part of a frame.
+     * Returns the body of an edge message's frame.
      *
-     * @param edge what the frame says
-     * @return of an {@link Edge.Forward} the commands, of an {@link Edge.SnapshotChunk} the part, the same object; else nothing
+     * @return the commands of an {@link Edge.Forward} or the data of an {@link Edge.SnapshotChunk}, without copying;
+     *     otherwise empty
      */
     public static Bytes body(Edge edge) {
         if (edge instanceof Edge.Forward forward) {
@@ -87,12 +74,13 @@ public final class PeerCodec {
     }
 
     /**
-     * Decodes a frame. The commands of an {@link Edge.Forward} and of values, and the part in an {@link Edge.SnapshotChunk}, are
-     * parts of it, not copied; that commands have the layout of {@link Commands} is not checked.
+     * Decodes a frame. The commands of an {@link Edge.Forward} or a value, and the data of an {@link
+     * Edge.SnapshotChunk}, are slices of the frame, not copies. Commands are not checked against the layout of {@link
+     * Commands}.
      *
-     * @param frame a head and a body; anything at all may be in it
-     * @param receiver called once, when the whole frame was found to be valid
-     * @throws WireException if it is not valid
+     * @param frame an untrusted head and body
+     * @param receiver called once, after the entire frame has been validated
+     * @throws WireException if the frame is invalid
      */
     public static void decode(Bytes frame, PeerFrames receiver) throws WireException {
         long cluster = 0;
@@ -154,11 +142,10 @@ public final class PeerCodec {
     }
 
     /**
-     * Finds out whom a frame is for, and checks nothing else. Of the envelope only group, sender and receiver are read.
+     * Reads only the group, sender and receiver of an untrusted frame, without validating the rest.
      *
-     * @param frame anything at all may be in it
-     * @return that much of its envelope
-     * @throws WireException if that cannot be read
+     * @return an envelope with only those three fields set
+     * @throws WireException if the fields cannot be read
      */
     public static Envelope address(Bytes frame) throws WireException {
         int group = 0;
@@ -186,7 +173,7 @@ public final class PeerCodec {
         return Head.concatenated(values.stream().map(Values::body).toList());
     }
 
-    /** Begins a {@code PeerHead}. Written by hand, as it is in every frame. */
+    /** Starts a {@code PeerHead}. It is encoded by hand because every frame has one. */
     private static HeadWriter begin(Envelope envelope) {
         HeadWriter out = new HeadWriter();
         out.fixed64(PeerHead.CLUSTER_FIELD_NUMBER, envelope.cluster());

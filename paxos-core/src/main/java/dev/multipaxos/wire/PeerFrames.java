@@ -2,22 +2,12 @@ package dev.multipaxos.wire;
 
 import dev.multipaxos.core.Message;
 
-/** Receives what {@link PeerCodec} decodes. */
+/** Receives the messages that {@link PeerCodec} decodes. */
 public interface PeerFrames {
 
-    /**
-     * A message of the protocol.
-     *
-     * @param envelope who sent it
-     * @param message what it says
-     */
+    /** Handles a consensus protocol message. */
     void onMessage(Envelope envelope, Message message);
 
-    /**
-     * A message about commands or reads.
-     *
-     * @param envelope who sent it
-     * @param edge what it says
-     */
+    /** Handles a message outside the consensus protocol, such as a forwarded command or read. */
     void onEdge(Envelope envelope, Edge edge);
 }

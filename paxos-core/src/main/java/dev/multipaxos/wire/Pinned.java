@@ -3,17 +3,18 @@ package dev.multipaxos.wire;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A record of the runtime: this member has met another one, and from now on believes it only with the storage that it had
- * then. A member that comes back with an empty disk has forgotten its votes and must not pass for the one that gave them.
+ * A runtime record that pins a peer to the storage it had at first contact; this member accepts the peer only with that
+ * storage. A member that returns with an empty disk has lost its votes and must not be mistaken for the member that
+ * cast them.
  *
- * <p>Written again now and then with what was seen of that storage since, so that an old copy of it is known for one. Of several
- * records the highest numbers count.
+ * <p>The record is periodically rewritten with the latest observed state of that storage, so that a stale copy can be
+ * detected. Among several records, the highest numbers apply.
  *
- * @param node the other member
- * @param storageId its storage, not 0
- * @param bootCount the latest life of it that was seen; 0 if an earlier version wrote this
- * @param position the highest durable journal position of it that was seen; 0 if an earlier version wrote this
- * @param cluster the cluster as whose member it was met; 0 if an earlier version wrote this, which knew only one
+ * @param node the peer
+ * @param storageId its storage id, not 0
+ * @param bootCount its highest observed boot count; 0 if an earlier version wrote the record
+ * @param position its highest observed durable journal position; 0 if an earlier version wrote the record
+ * @param cluster the cluster in which the peer was contacted; 0 if written by an earlier version, which knew only one
  * @param restartToken the token of the peer's {@link RestartPoint} at that boot count; 0 if it is not known
  * @param ownRestartPoint the restart point of this storage itself; null in a record that was written on contact
  */
@@ -37,34 +38,22 @@ public record Pinned(
         return new Pinned(node, storageId, bootCount, position, cluster, restartToken, own);
     }
 
-    /**
-     * Says this of the only cluster that the storage was ever founded as.
-     *
-     * @param node the other member
-     * @param storageId its storage, not 0
-     * @param bootCount the latest life of it that was seen
-     * @param position the highest durable journal position of it that was seen
-     */
+    /** Creates a record without a cluster id, for a storage that was bootstrapped for only one cluster. */
     public Pinned(int node, long storageId, long bootCount, long position) {
         this(node, storageId, bootCount, position, 0);
     }
 
-    /**
-     * Says the same of a given cluster.
-     *
-     * @param id the cluster
-     * @return the record
-     */
+    /** Returns the same record for the given cluster. */
     public Pinned in(long id) {
         return new Pinned(node, storageId, bootCount, position, id, restartToken, ownRestartPoint);
     }
 
     /**
-     * Says no less than another record of the same storage: an earlier version, run in between, may have said more before
-     * it was said again.
+     * Merges this record with another for the same storage. An earlier version that ran in between may have recorded
+     * higher numbers before this record was rewritten.
      *
-     * @param other the other; null or of another storage if there is none
-     * @return the record with the highest numbers of both
+     * @param other the other record; ignored if null or for a different storage
+     * @return a record with the higher numbers of the two
      */
     public Pinned atLeast(@Nullable Pinned other) {
         return other == null || other.storageId() != storageId

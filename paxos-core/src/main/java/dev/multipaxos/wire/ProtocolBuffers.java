@@ -3,21 +3,21 @@ package dev.multipaxos.wire;
 import com.google.protobuf.RuntimeVersion;
 import java.io.IOException;
 
-/** The Protocol Buffers library that the application brings. */
+/** Checks the Protocol Buffers library that the application provides. */
 public final class ProtocolBuffers {
 
     private ProtocolBuffers() {}
 
     /**
-     * Finds out whether the codecs can run with it.
+     * Checks that the codecs work with the library on the class path.
      *
-     * @throws IOException if they cannot, naming the version that would do
+     * @throws IOException if they do not; the message names the required version
      */
     public static void check() throws IOException {
         try {
             RecordCodec.decodeRuntimes(RecordCodec.CONFIRMED, RecordCodec.encode(new Confirmed(1)));
         } catch (LinkageError e) {
-            Throwable why = e.getCause() == null ? e : e.getCause(); // the latter names the version that is there
+            Throwable why = e.getCause() == null ? e : e.getCause(); // The cause names the version that was found.
             throw new IOException(
                     "the library needs Protocol Buffers " + RuntimeVersion.OSS_MAJOR + "." + RuntimeVersion.OSS_MINOR
                             + " or a later " + RuntimeVersion.OSS_MAJOR

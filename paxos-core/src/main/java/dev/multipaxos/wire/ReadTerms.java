@@ -1,47 +1,41 @@
 package dev.multipaxos.wire;
 
 /**
- * How fresh a read must be, in numbers.
+ * The freshness requirements of a read.
  *
- * @param guarantee what it must see
- * @param afterSlot a slot that it must see, whatever the guarantee; 0: none
- * @param ageNanos with {@link Guarantee#LOCAL}: how old the state may be; 0: that does not matter
+ * @param guarantee the consistency guarantee
+ * @param afterSlot a slot that the read must reflect regardless of the guarantee; 0 for none
+ * @param ageNanos with {@link Guarantee#LOCAL}, the maximum staleness; 0 for no limit
  */
 public record ReadTerms(Guarantee guarantee, long afterSlot, long ageNanos) {
 
-    /** What a read must see. */
+    /** The consistency guarantee of a read. */
     public enum Guarantee {
-        /** Whatever is there. */
+        /** The read sees the local state, however stale. */
         LOCAL,
-        /** Everything that was acknowledged before. */
+        /** The read sees every previously acknowledged write. */
         LINEARIZABLE,
-        /** The same; a leader's lease will do. */
+        /** Linearizable, and the leader may rely on its lease. */
         LEASE,
-        /** The same; the leader need not be asked. */
+        /** Linearizable, and the leader need not be contacted. */
         QUORUM;
 
-        /** {@return whether only the leader can answer, or say what must be seen} */
+        /** {@return whether only the leader can serve the read or provide its read index} */
         public boolean needsLeader() {
             return this == LINEARIZABLE || this == LEASE;
         }
     }
 
-    /**
-     * Asks for a guarantee alone.
-     *
-     * @param guarantee as above
-     */
+    /** Creates terms with only a guarantee. */
     public ReadTerms(Guarantee guarantee) {
         this(guarantee, 0, 0);
     }
 
     /**
-     * Puts together what an application says.
+     * Creates terms from an application's request.
      *
      * @param guarantee the name of the guarantee
-     * @param afterSlot as above; {@link Long#MAX_VALUE} if nobody knows the slot: then everything must be seen
-     * @param ageNanos as above
-     * @return the terms
+     * @param afterSlot the slot to reflect; {@link Long#MAX_VALUE} if it is unknown, so the read must see every write
      */
     public static ReadTerms of(String guarantee, long afterSlot, long ageNanos) {
         Guarantee wanted = Guarantee.valueOf(guarantee);
@@ -51,10 +45,7 @@ public record ReadTerms(Guarantee guarantee, long afterSlot, long ageNanos) {
         return new ReadTerms(wanted, afterSlot, ageNanos);
     }
 
-    /**
-     * {@return whether no earlier version of the library knows such a read: a member of one is asked for a linearizable
-     * one}
-     */
+    /** {@return whether earlier library versions lack this kind of read, and get a linearizable one instead} */
     public boolean isOfLevelReads() {
         return guarantee == Guarantee.QUORUM || afterSlot != 0 || ageNanos != 0;
     }

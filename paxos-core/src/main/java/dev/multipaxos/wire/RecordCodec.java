@@ -17,47 +17,45 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Records in the journal: the number of a kind, a head, which is its length as a varint and a message of the schema, and a
- * body, which is the commands of the value. The storage keeps the kind and the slots beside them. Stateless; any thread.
+ * Encodes and decodes journal records. A record has a kind number, a head (a varint length and a message of the schema)
+ * and a body (the commands of the value). The storage keeps the kind and the slot range alongside them. Stateless and
+ * thread-safe.
  */
 public final class RecordCodec {
-    /** The number of {@link dev.multipaxos.wire.Pinned}, which is no record of the protocol. */
+    /** The kind number of the runtime record {@link dev.multipaxos.wire.Pinned}. */
     public static final int PINNED = RecordKind.RECORD_KIND_PINNED_VALUE;
 
-    // A field has the same number in the heads of all kinds: one writer and one reader do for all.
+    // A field has the same number in the heads of all kinds, so one writer and one reader handle them all.
     private static final int SLOT = AcceptedHead.SLOT_FIELD_NUMBER;
     private static final int BALLOT = AcceptedHead.BALLOT_FIELD_NUMBER;
     private static final int VALUE = AcceptedHead.VALUE_FIELD_NUMBER;
 
     private static final Parser<PinnedHead> PINNED_HEAD = Head.parser(PinnedHead.parser());
 
-    /** The number of {@link dev.multipaxos.wire.Confirmed}, which is no record of the protocol. */
+    /** The kind number of the runtime record {@link dev.multipaxos.wire.Confirmed}. */
     public static final int CONFIRMED = RecordKind.RECORD_KIND_CONFIRMED_VALUE;
 
     private static final Parser<ConfirmedHead> CONFIRMED_HEAD = Head.parser(ConfirmedHead.parser());
 
-    /** The number of {@link dev.multipaxos.wire.LeaseLimit}, which is no record of the protocol. */
+    /** The kind number of the runtime record {@link dev.multipaxos.wire.LeaseLimit}. */
     public static final int LEASE_LIMIT = RecordKind.RECORD_KIND_LEASE_LIMIT_VALUE;
 
     private static final Parser<LeaseLimitHead> LEASE_LIMIT_HEAD = Head.parser(LeaseLimitHead.parser());
 
-    /** The number of {@link dev.multipaxos.wire.Contacts}, which is no record of the protocol. */
+    /** The kind number of the runtime record {@link dev.multipaxos.wire.Contacts}. */
     public static final int CONTACTS = RecordKind.RECORD_KIND_CONTACTS_VALUE;
 
-    /** The number of a {@link StateRecord}, which only hosts write. */
+    /** The kind number of a {@link StateRecord}, which only hosts write. */
     public static final int STATE = RecordKind.RECORD_KIND_STATE_VALUE;
 
-    /** The number of a {@link Requirement} that says why a group must not run here again, which only hosts write. */
+    /**
+     * The kind number of a {@link Requirement} that records why a group must not run here again. Only hosts write it.
+     */
     public static final int REFUSAL = RecordKind.RECORD_KIND_REFUSAL_VALUE;
 
     private RecordCodec() {}
 
-    /**
-     * Tells of what kind a record is.
-     *
-     * @param record the record
-     * @return the number of its kind
-     */
+    /** Returns the kind number of a protocol record. */
     public static int kind(Record record) {
         if (record instanceof Record.Accepted) {
             return RecordKind.RECORD_KIND_ACCEPTED_VALUE;
@@ -74,10 +72,8 @@ public final class RecordCodec {
     }
 
     /**
-     * Tells which slots a record touches.
-     *
-     * @param record the record
-     * @return the first; 0 if it touches none. A {@link Record.ChosenUpTo} or {@link Record.Installed} speaks of slots and touches none
+     * Returns the first slot that a record covers, or 0 if it covers none. A {@link Record.ChosenUpTo} or {@link
+     * Record.Installed} refers to slots but covers none.
      */
     public static long slotFrom(Record record) {
         if (record instanceof Record.Accepted accepted) {
@@ -86,22 +82,12 @@ public final class RecordCodec {
         return record instanceof Record.Chosen chosen ? chosen.slot() : 0;
     }
 
-    /**
-     * Tells which slots a record touches.
-     *
-     * @param record the record
-     * @return the last; 0 if it touches none
-     */
+    /** Returns the last slot that a record covers, or 0 if it covers none. */
     public static long slotTo(Record record) {
         return slotFrom(record);
     }
 
-    /**
-     * Encodes the first part of a record.
-     *
-     * @param record the record
-     * @return its head with its length
-     */
+    /** Encodes the length-prefixed head of a record. */
     public static Bytes head(Record record) {
         if (record instanceof Record.Accepted accepted) {
             return head(accepted.slot(), accepted.ballot(), accepted.value());
@@ -117,7 +103,7 @@ public final class RecordCodec {
         throw new IllegalStateException("no encoding for " + record.getClass());
     }
 
-    /** Written by hand, as every slot comes through here on every member. */
+    /** Encoded by hand, because this runs for every slot on every member. */
     private static Bytes head(long slot, Ballot ballot, @Nullable Value value) {
         HeadWriter out = new HeadWriter();
         out.int64(SLOT, slot);
@@ -128,12 +114,7 @@ public final class RecordCodec {
         return out.finish();
     }
 
-    /**
-     * Finds the second part of a record.
-     *
-     * @param record the record
-     * @return the commands of its value, the same object; empty if it has none
-     */
+    /** Returns the body of a record: the commands of its value, without copying, or empty if it has none. */
     public static Bytes body(Record record) {
         if (record instanceof Record.Accepted accepted) {
             return Values.body(accepted.value());
@@ -142,12 +123,11 @@ public final class RecordCodec {
     }
 
     /**
-     * Decodes a record.
+     * Decodes a protocol record.
      *
-     * @param kind the number of its kind
-     * @param bytes its head and its body; anything at all may be in it
-     * @return the record; its commands are a part of {@code bytes}, not copied
-     * @throws WireException if it is no valid record of the protocol
+     * @param bytes the untrusted head and body
+     * @return the record, whose commands are a slice of {@code bytes}, not a copy
+     * @throws WireException if the bytes are not a valid protocol record
      */
     public static Record decode(int kind, Bytes bytes) throws WireException {
         if (isRuntimes(kind)) {
@@ -196,22 +176,12 @@ public final class RecordCodec {
         }
     }
 
-    /**
-     * Tells whose a record is.
-     *
-     * @param kind the number of its kind
-     * @return whether it is one of the runtime, not of the protocol
-     */
+    /** Returns whether a kind number denotes a runtime record rather than a protocol record. */
     public static boolean isRuntimes(int kind) {
         return kind == PINNED || kind == CONFIRMED || kind == LEASE_LIMIT || kind == CONTACTS;
     }
 
-    /**
-     * Tells of what kind a record is.
-     *
-     * @param record the record
-     * @return the number of its kind
-     */
+    /** Returns the kind number of a runtime record. */
     public static int kind(RuntimeRecord record) {
         if (record instanceof Pinned) {
             return PINNED;
@@ -222,12 +192,7 @@ public final class RecordCodec {
         return record instanceof Confirmed ? CONFIRMED : LEASE_LIMIT;
     }
 
-    /**
-     * Encodes a record of the runtime.
-     *
-     * @param record the record
-     * @return all of it; it has no body
-     */
+    /** Encodes a complete runtime record, which has no body. */
     public static Bytes encode(RuntimeRecord record) {
         if (record instanceof Pinned pinned) {
             PinnedHead.Builder head = PinnedHead.newBuilder()
@@ -258,12 +223,9 @@ public final class RecordCodec {
     }
 
     /**
-     * Decodes a record of the runtime.
+     * Decodes a runtime record from untrusted bytes.
      *
-     * @param kind the number of its kind
-     * @param bytes the record; anything at all may be in it
-     * @return the record
-     * @throws WireException if it is no valid record of the runtime
+     * @throws WireException if the bytes are not a valid runtime record
      */
     public static RuntimeRecord decodeRuntimes(int kind, Bytes bytes) throws WireException {
         if (!isRuntimes(kind)) {

@@ -6,17 +6,18 @@ import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.wire.proto.CommonProto;
 
 /**
- * What a storage asks of whoever opens it, before anything else in it is read. Its fields 1 to 4 are those of {@link Levels}.
+ * The conditions for opening a storage, which are checked before anything else in it is read. Fields 1 to 4 are those
+ * of {@link Levels}.
  *
- * @param levels what must be read
- * @param refusal why this storage must not take part again; empty if it may
- * @param differs whether that is because its node had another state than the others; else these have refused it
+ * @param levels the feature levels that the reader must support
+ * @param refusal why this storage must not participate again; empty if it may
+ * @param differs true if the reason is that its node's state diverged; false if the other members rejected it
  */
 public record Requirement(Levels levels, String refusal, boolean differs) {
 
     private static final Parser<CommonProto.Requirement> PARSER = Head.parser(CommonProto.Requirement.parser());
 
-    /** Of a storage whose node has the state of the others. */
+    /** Creates the requirement of a storage whose node has not diverged. */
     public Requirement(Levels levels, String refusal) {
         this(levels, refusal, false);
     }
@@ -35,11 +36,10 @@ public record Requirement(Levels levels, String refusal, boolean differs) {
     }
 
     /**
-     * Reads what {@link #encode} wrote.
+     * Decodes the format of {@link #encode}.
      *
-     * @param bytes anything at all may be in it; nothing requires nothing
-     * @return the requirement
-     * @throws WireException if it is not valid
+     * @param bytes untrusted bytes; empty means that there is no requirement
+     * @throws WireException if the bytes are invalid
      */
     public static Requirement decode(Bytes bytes) throws WireException {
         try {

@@ -8,29 +8,26 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Makes the frame of a {@link ClientMessage.Results}, result by result: an object for each, and lists of them, were 55 bytes of garbage
- * for each command that a leader answers. Can be used again.
+ * Builds the frame of a {@link ClientMessage.Results} incrementally. This avoids an object per result and lists of
+ * them, which cost 55 bytes of garbage for each command that a leader responds to. The writer is reusable.
  *
  * <p>Not thread-safe.
  */
 public final class ResultsWriter {
 
-    /** More than so many results are no reason to keep the room for so many. */
+    /** Buffers that grew for more than this many results are released instead of reused. */
     private static final int KEPT_MAX = 1_024;
 
     private HeadWriter out = new HeadWriter();
     private List<Bytes> payloads = new ArrayList<>();
 
-    /** Begins an empty frame. */
+    /** Creates a writer with an empty frame. */
     public ResultsWriter() {}
 
     /**
-     * Adds a result.
+     * Adds the result of the command with the given session and sequence number.
      *
-     * @param session as in the command
-     * @param sequence as in the command
-     * @param status how it ended
-     * @param payload the answer, not copied yet
+     * @param payload the response, which is not copied yet
      */
     public void add(long session, long sequence, Status status, Bytes payload) {
         int result = out.begin(ClientProto.Results.RESULTS_FIELD_NUMBER);
@@ -43,15 +40,15 @@ public final class ResultsWriter {
     }
 
     /**
-     * Says what has been seen, behind the last result.
+     * Records the slot that the results reflect. Call this after the last result.
      *
-     * @param slot the last slot in which one of the commands was executed; 0: none was
+     * @param slot the last slot in which one of the commands was executed; 0 if none was
      */
     public void slot(long slot) {
         out.int64(ClientProto.Results.SLOT_FIELD_NUMBER, slot);
     }
 
-    /** {@return the first part of the frame, as {@link ClientCodec#head} makes it} */
+    /** {@return the head of the frame, as {@link ClientCodec#head} encodes it} */
     public Bytes head() {
         HeadWriter head = new HeadWriter(out.size());
         int results = head.begin(ClientHead.RESULTS_FIELD_NUMBER);
@@ -60,12 +57,12 @@ public final class ResultsWriter {
         return head.finish();
     }
 
-    /** {@return the second part: all payloads, copied one after the other unless there is but one} */
+    /** {@return the body: all payloads concatenated, which is a copy unless there is only one} */
     public Bytes body() {
         return Head.concatenated(payloads);
     }
 
-    /** Begins the next frame. */
+    /** Resets the writer for the next frame. */
     public void clear() {
         if (payloads.size() > KEPT_MAX) {
             out = new HeadWriter();

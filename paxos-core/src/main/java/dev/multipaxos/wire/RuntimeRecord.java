@@ -1,4 +1,4 @@
 package dev.multipaxos.wire;
 
-/** What a member writes down besides what its acceptor does. The protocol knows nothing of it; it touches no slot. */
+/** A journal record that the runtime, not the acceptor, writes. It is unknown to the protocol and covers no slot. */
 public sealed interface RuntimeRecord permits Pinned, Confirmed, LeaseLimit, Contacts {}

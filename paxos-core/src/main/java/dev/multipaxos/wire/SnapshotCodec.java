@@ -15,20 +15,23 @@ import java.io.InputStream;
 import java.util.Arrays;
 
 /**
- * Encodes and decodes the parts of a snapshot, one at a time: a reader never holds more than one of them, and allocates no more
- * than what is there. Stateless; any thread.
+ * Encodes and decodes the parts of a snapshot one at a time. A reader never holds more than one part, and allocates
+ * memory only for data that is actually present. Stateless and thread-safe.
  */
 public final class SnapshotCodec {
-    /** The highest format that is read. It is written once the members were changed, so that no version passes over that. */
+    /**
+     * The highest supported format. It is written after a membership change, so that no older version ignores the
+     * change.
+     */
     public static final int FORMAT = 3;
 
-    /** The format once the levels were raised. */
+    /** The format written after the feature levels have been raised. */
     private static final int FORMAT_WITH_LEVELS = 2;
 
     /** The format without levels. */
     private static final int FORMAT_WITHOUT_LEVELS = 1;
 
-    /** A header, a configuration and a session are smaller than this; an answer may have any size. */
+    /** The maximum size of a header, configuration or session. A cached response may have any size. */
     private static final int PART_BYTES_MAX = 1 << 20;
 
     private static final int PART_BYTES_FIRST = 4 << 10;
@@ -40,12 +43,7 @@ public final class SnapshotCodec {
 
     private SnapshotCodec() {}
 
-    /**
-     * Encodes a part.
-     *
-     * @param part the part
-     * @return its encoding behind its length
-     */
+    /** Encodes a part with a length prefix. */
     public static Bytes encode(SnapshotPart part) {
         return Head.delimited(toProto(part));
     }
@@ -95,11 +93,9 @@ public final class SnapshotCodec {
     }
 
     /**
-     * Reads the first part of a snapshot.
+     * Reads the header, which is the first part of a snapshot.
      *
-     * @param in stands at its begin
-     * @return the header
-     * @throws WireException if it is not valid, or newer than this version
+     * @throws WireException if the header is invalid or has a newer format
      * @throws IOException if {@code in} fails
      */
     public static SnapshotPart.Header readHeader(InputStream in) throws IOException {
@@ -125,11 +121,9 @@ public final class SnapshotCodec {
     }
 
     /**
-     * Reads the next part, a configuration.
+     * Reads the next part, which must be a configuration.
      *
-     * @param in stands before it
-     * @return the configuration
-     * @throws WireException if it is not valid
+     * @throws WireException if the part is invalid
      * @throws IOException if {@code in} fails
      */
     public static SnapshotPart.Configuration readConfiguration(InputStream in) throws IOException {
@@ -142,11 +136,9 @@ public final class SnapshotCodec {
     }
 
     /**
-     * Reads the next part, a session.
+     * Reads the next part, which must be a session.
      *
-     * @param in stands before it
-     * @return the session
-     * @throws WireException if it is not valid
+     * @throws WireException if the part is invalid
      * @throws IOException if {@code in} fails
      */
     public static SnapshotPart.Session readSession(InputStream in) throws IOException {
@@ -159,11 +151,9 @@ public final class SnapshotCodec {
     }
 
     /**
-     * Reads the next part, an answer.
+     * Reads the next part, which must be a cached response.
      *
-     * @param in stands before it
-     * @return the answer
-     * @throws WireException if it is not valid
+     * @throws WireException if the part is invalid
      * @throws IOException if {@code in} fails
      */
     public static SnapshotPart.Answer readAnswer(InputStream in) throws IOException {
@@ -186,7 +176,7 @@ public final class SnapshotCodec {
             throw Head.bad("a part of " + Integer.toUnsignedString(length) + " bytes, where " + bytesMax
                     + " are the most; this is no snapshot");
         }
-        byte[] bytes = new byte[Math.min(length, PART_BYTES_FIRST)]; // and grows: a length that lies costs little
+        byte[] bytes = new byte[Math.min(length, PART_BYTES_FIRST)]; // Grows on demand, so a false length costs little.
         int read = in.readNBytes(bytes, 0, bytes.length);
         while (read == bytes.length && read < length) {
             bytes = Arrays.copyOf(bytes, (int) Math.min(length, 2L * read));

@@ -8,7 +8,7 @@ import dev.multipaxos.wire.proto.PeerProto;
 import dev.multipaxos.wire.proto.PeerProto.PeerHead;
 import java.io.IOException;
 
-/** What the heads of frames between members say of snapshots. */
+/** Encodes and decodes the snapshot transfer messages in the heads of peer frames. */
 final class SnapshotFields {
     private static final Parser<PeerProto.SnapshotOffer> OFFER = Head.parser(PeerProto.SnapshotOffer.parser());
     private static final Parser<PeerProto.SnapshotRequest> REQUEST = Head.parser(PeerProto.SnapshotRequest.parser());

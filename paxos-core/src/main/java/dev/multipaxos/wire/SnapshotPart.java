@@ -5,21 +5,21 @@ import dev.multipaxos.core.Register;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a snapshot holds before the bytes of the state machine: a header, then so many configurations and so many sessions as it
- * says, each session followed by its answers.
+ * The parts of a snapshot that precede the state machine's bytes: a header, then the number of configurations and
+ * sessions that the header specifies. Each session is followed by its cached responses.
  */
 public sealed interface SnapshotPart {
 
     /**
-     * The first part.
+     * The first part of a snapshot.
      *
-     * @param slot the last slot that was executed
-     * @param logTimeMillis the time of the log behind it, in milliseconds since 1970
-     * @param writtenMillis when it was written, on the clock of the member that did; for people only
-     * @param configurations how many configurations follow, at least one
-     * @param sessions how many sessions follow behind these
-     * @param levels what all members can read
-     * @param register what the log says of the members up to there; null: they are the founders
+     * @param slot the last executed slot
+     * @param logTimeMillis the log time after that slot, in milliseconds since 1970
+     * @param writtenMillis when the snapshot was written, by the writer's clock; informational only
+     * @param configurations the number of configurations that follow, at least one
+     * @param sessions the number of sessions that follow the configurations
+     * @param levels the feature levels that all members support
+     * @param register the membership state at that slot; null if the members are still the initial ones
      * @param instanceId the {@link InstanceId} of the cluster that wrote it
      */
     record Header(
@@ -45,43 +45,35 @@ public sealed interface SnapshotPart {
             this(slot, logTimeMillis, writtenMillis, configurations, sessions, levels, register, InstanceId.UNKNOWN);
         }
 
-        /**
-         * Begins a snapshot of a cluster whose levels were never raised.
-         *
-         * @param slot as above
-         * @param logTimeMillis as above
-         * @param writtenMillis as above
-         * @param configurations as above
-         * @param sessions as above
-         */
+        /** Creates the header for a cluster whose feature levels were never raised. */
         public Header(long slot, long logTimeMillis, long writtenMillis, int configurations, int sessions) {
             this(slot, logTimeMillis, writtenMillis, configurations, sessions, Levels.NONE, null);
         }
     }
 
     /**
-     * Which members decide about slots above the snapshot.
+     * The members that decide the slots after the snapshot.
      *
-     * @param firstSlot the first slot that it governs, up to the first of the next one
-     * @param founding what says so
+     * @param firstSlot the first slot to which it applies; it applies until the first slot of the next configuration
+     * @param founding the record that defines the configuration
      */
     record Configuration(long firstSlot, FoundingRecord founding) implements SnapshotPart {}
 
     /**
-     * One session; they come in the order of last use, the eldest first.
+     * One session. Sessions are ordered by last use, oldest first.
      *
-     * @param id its id
+     * @param id the session id
      * @param lastUseMillis when it was last used, in log time
-     * @param floor the lowest sequence that may still be open
-     * @param answers how many answers follow
+     * @param floor the lowest sequence number that may still be pending
+     * @param answers the number of cached responses that follow
      */
     record Session(long id, long lastUseMillis, long floor, int answers) implements SnapshotPart {}
 
     /**
-     * What a session remembers; ascending by sequence.
+     * A cached response of a session. Responses are in ascending order of sequence number.
      *
-     * @param sequence which command
-     * @param answer its answer
+     * @param sequence the command's sequence number
+     * @param answer the response
      */
     record Answer(long sequence, Bytes answer) implements SnapshotPart {}
 }

@@ -6,14 +6,14 @@ import dev.multipaxos.wire.proto.HostProto;
 import java.io.IOException;
 
 /**
- * A small snapshot, as it stands in the journal of a host.
+ * A small snapshot that is stored in a host's journal.
  *
- * @param slot the last slot whose effects are in it
- * @param content what a file of it would hold
+ * @param slot the last slot that the snapshot covers
+ * @param content the content that a snapshot file would have
  */
 public record StateRecord(long slot, Bytes content) {
 
-    /** {@return the whole record} */
+    /** {@return the encoded record} */
     public Bytes encode() {
         return Bytes.wrap(HostProto.StateRecord.newBuilder()
                 .setSlot(slot)
@@ -23,11 +23,10 @@ public record StateRecord(long slot, Bytes content) {
     }
 
     /**
-     * Reads what {@link #encode} wrote.
+     * Decodes untrusted bytes in the format of {@link #encode}.
      *
-     * @param bytes anything at all may be in it
      * @return the record, with a copy of the content
-     * @throws WireException if it is not valid
+     * @throws WireException if the bytes are invalid
      */
     public static StateRecord decode(Bytes bytes) throws WireException {
         try {

@@ -13,7 +13,10 @@ import dev.multipaxos.wire.proto.CommonProto.ValueKind;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
-/** Ballots, values and addresses: what messages, records and greetings have in common, by hand and for generated classes. */
+/**
+ * Encodes and decodes the ballots, values and addresses that messages, records and handshakes share, both by hand and
+ * for the generated classes.
+ */
 final class Values {
     private static final int BALLOT_ROUND = CommonProto.Ballot.ROUND_FIELD_NUMBER << 3 | WireFormat.WIRETYPE_VARINT;
     private static final int BALLOT_NODE = CommonProto.Ballot.NODE_FIELD_NUMBER << 3 | WireFormat.WIRETYPE_VARINT;
@@ -27,7 +30,7 @@ final class Values {
 
     private Values() {}
 
-    // Ballots. The one below all others is left out, as a 0 is.
+    // Ballots. The zero ballot is omitted, like any zero value.
 
     static void writeBallot(HeadWriter out, int field, Ballot ballot) {
         if (ballot.round() != 0) {
@@ -71,12 +74,7 @@ final class Values {
         return round == 0 ? Ballot.ZERO : new Ballot(round, node);
     }
 
-    /**
-     * Refuses the ballot in which nobody speaks.
-     *
-     * @param ballot the ballot
-     * @return the ballot
-     */
+    /** Checks that a ballot is not the zero ballot, which no node uses, and returns it. */
     static Ballot used(Ballot ballot) throws WireException {
         if (ballot.round() == 0) {
             throw Head.bad("the ballot is missing");
@@ -87,10 +85,8 @@ final class Values {
     // Values.
 
     /**
-     * Finds what of a value goes into the body.
-     *
-     * @param value the value
-     * @return of a batch its commands, the same object; empty for a no-op
+     * Returns the part of a value that goes into the body: for a batch its commands, without copying; empty for a
+     * no-op.
      */
     static Bytes body(Value value) {
         if (value instanceof Value.Batch batch) {
@@ -123,11 +119,9 @@ final class Values {
     }
 
     /**
-     * Reads the head of a value and takes the rest of it from the body.
+     * Reads the head of a value and takes its content from the body.
      *
-     * @param in stands behind the tag
-     * @param body the body
-     * @return the value
+     * @param in positioned after the tag
      */
     static Value readValue(CodedInputStream in, Body body) throws IOException {
         int outer = Head.enterMessage(in);
@@ -163,13 +157,7 @@ final class Values {
         }
     }
 
-    /**
-     * Refuses a slot without a value.
-     *
-     * @param slot the slot
-     * @param value its value, or null if there was none
-     * @return the value
-     */
+    /** Checks that a slot has a value, and returns the value. */
     static Value present(long slot, @Nullable Value value) throws WireException {
         if (value == null) {
             throw Head.bad("slot " + slot + " comes without a value");
@@ -200,7 +188,7 @@ final class Values {
         out.writeUInt32NoTag(size);
         out.writeInt32(MemberAddress.NODE_FIELD_NUMBER, node);
         out.writeString(MemberAddress.ADDRESS_FIELD_NUMBER, address);
-        if (!zone.isEmpty()) { // what could be said before stays what it was, byte by byte
+        if (!zone.isEmpty()) { // Without a zone, the encoding stays byte-identical to earlier versions.
             out.writeString(MemberAddress.ZONE_FIELD_NUMBER, zone);
         }
     }

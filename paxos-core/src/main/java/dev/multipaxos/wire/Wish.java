@@ -6,16 +6,16 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What somebody wants of the members, whoever they are when the leader comes to it.
+ * A request for a membership change, which applies to the membership that is current when the leader processes it.
  *
- * @param change the id by which it is known again
- * @param base the version of the members when it was wanted first
- * @param removed who is to be no member any more
- * @param added who is to become one
- * @param phase1 how many then elect a leader; 0: a majority
- * @param phase2 how many then choose a value; 0: a majority
- * @param withdrawn whether it is not wanted any more, unless it is in the log already
- * @param zones whether zones are counted then, in place of members; null: as before
+ * @param change the id that identifies the request
+ * @param base the membership version when the change was first requested
+ * @param removed the members to remove
+ * @param added the nodes to add
+ * @param phase1 the new phase-1 (election) quorum size; 0 for a majority
+ * @param phase2 the new phase-2 (replication) quorum size; 0 for a majority
+ * @param withdrawn whether the request is cancelled, which has no effect if it is already in the log
+ * @param zones whether the new quorums count zones instead of members; null to leave this unchanged
  */
 public record Wish(
         long change,
@@ -26,18 +26,18 @@ public record Wish(
         int phase2,
         boolean withdrawn,
         @Nullable Boolean zones) {
-    /** Freezes the sets, in ascending order. */
+    /** Copies the sets into immutable, sorted sets. */
     public Wish {
         removed = Collections.unmodifiableSet(new TreeSet<>(removed));
         added = Collections.unmodifiableSet(new TreeSet<>(added));
     }
 
-    /** Wants something, as above. */
+    /** Creates a request that leaves the use of zones unchanged. */
     public Wish(long change, long base, Set<Integer> removed, Set<Integer> added, int phase1, int phase2) {
         this(change, base, removed, added, phase1, phase2, false, null);
     }
 
-    /** {@return the same, not wanted any more} */
+    /** {@return the same request, marked as withdrawn} */
     public Wish takenBack() {
         return new Wish(change, base, removed, added, phase1, phase2, true, zones);
     }

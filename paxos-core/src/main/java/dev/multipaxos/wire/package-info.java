@@ -1,4 +1,4 @@
-/** The Protocol Buffers schema and its codec: everything that leaves a process or outlives it. */
+/** The Protocol Buffers schema and codecs for all data that is sent between processes or stored. */
 @NullMarked
 package dev.multipaxos.wire;
 

@@ -13,6 +13,7 @@ final class CallRates {
 
     /**
      * Records the next sample of the counters.
+     *
      * @return the rate since the previous sample, by range number. A range is omitted if its two samples are not
      *     comparable: each host has its own counter, which resets on restart
      */

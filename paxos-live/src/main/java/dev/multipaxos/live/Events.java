@@ -28,6 +28,7 @@ final class Events implements NodeMeter {
 
     /**
      * Records an event.
+     *
      * @param shared whether other members report the same event with the same text
      */
     private synchronized void add(String what, boolean shared) {

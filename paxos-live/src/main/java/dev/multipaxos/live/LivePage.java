@@ -12,9 +12,11 @@ import org.jspecify.annotations.Nullable;
  * Serves a web page that shows a running cluster: the members, the leader and its ballot, the last slots of each
  * member's log with their votes, and elections as they happen. The page is read-only and does not contain commands.
  * While no browser has it open, it costs the node only a counter.
+ *
  * <p>An address is {@code PORT}, which is reachable only from this machine, or {@code HOST:PORT}. Port 0 selects any
  * free port. There is no authentication: any client that can connect can read the page. A page on {@code localhost}
  * responds only to requests that address it by a local name.
+ *
  * <p>Thread-safe. Its threads do not keep the process alive.
  */
 public final class LivePage implements AutoCloseable {
@@ -40,6 +42,7 @@ public final class LivePage implements AutoCloseable {
 
     /**
      * Starts a page that shows a node and the state reported by the pages of other members.
+     *
      * @param node a node in this process; the page may be closed before or after it
      * @param address the listen address, such as {@code 8081}
      * @param others the addresses of the other members' pages; state that a member does not report itself is shown as
@@ -54,6 +57,7 @@ public final class LivePage implements AutoCloseable {
 
     /**
      * Starts a page that shows the state reported by the members' pages, in a process without a node.
+     *
      * @param address the listen address, such as {@code 8080}
      * @param members the addresses of the members' pages
      * @return the running page

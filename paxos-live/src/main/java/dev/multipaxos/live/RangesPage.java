@@ -13,8 +13,10 @@ import org.jspecify.annotations.Nullable;
  * Serves a read-only web page that shows the ranges: the start key, hosts, leader, requests and size of each, and
  * splits as they happen. The page calls {@link Ranges#status} at most once per second, and only while a browser has it
  * open. It requires {@code paxos-ranges}, which is not a transitive dependency of this module.
+ *
  * <p>Addresses have the same form as for {@link LivePage}, and there is no authentication either. The page shows no
  * values, but it does show the start key of each range.
+ *
  * <p>Thread-safe. Its threads do not keep the process alive.
  */
 public final class RangesPage implements AutoCloseable {
@@ -29,6 +31,7 @@ public final class RangesPage implements AutoCloseable {
 
     /**
      * Starts a page that shows the ranges that a client is connected to.
+     *
      * @param client a client, which the application may also use; the page may be closed before or after it
      * @param address the listen address, such as {@code 8080}
      * @return the running page

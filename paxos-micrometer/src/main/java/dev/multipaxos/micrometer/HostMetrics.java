@@ -17,6 +17,7 @@ import java.util.Objects;
  * Publishes a host's metrics to Micrometer: {@code new HostMetrics(host).bindTo(registry)}. The page {@code
  * docs/guide/metrics.md} lists the metrics. Each has the host's id as the tag {@code member}. Operations are counted
  * per group type, so the number of metrics does not grow with the number of groups.
+ *
  * <p>The metrics of a stopped host remain registered until this object is closed or another host with the same tags
  * replaces it. Thread-safe.
  */
@@ -28,6 +29,7 @@ public final class HostMetrics implements MeterBinder, AutoCloseable {
 
     /**
      * Creates the metrics of a host.
+     *
      * @param host a running host
      */
     public HostMetrics(PaxosHost host) {
@@ -36,6 +38,7 @@ public final class HostMetrics implements MeterBinder, AutoCloseable {
 
     /**
      * Creates the metrics of a host, with additional tags.
+     *
      * @param host a running host
      * @param tags added to every metric; required if hosts of several clusters share a registry
      */
@@ -46,6 +49,7 @@ public final class HostMetrics implements MeterBinder, AutoCloseable {
 
     /**
      * Registers the metrics and starts recording them. May be called for several registries.
+     *
      * @param registry the registry; if it throws, the exception propagates and no metric remains registered
      */
     @Override

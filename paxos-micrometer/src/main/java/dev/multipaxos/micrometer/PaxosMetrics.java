@@ -14,6 +14,7 @@ import java.util.Objects;
  * Publishes a node's metrics to Micrometer: {@code new PaxosMetrics(node).bindTo(registry)}. The page {@code
  * docs/guide/metrics.md} lists the metrics. Each has the tags {@code group} and {@code member}, so nodes of one cluster
  * may share a registry.
+ *
  * <p>A stopped or closed node is reported as stopped until this object is closed or another node with the same tags
  * replaces it, so a restart within one process needs no cleanup. Thread-safe.
  */
@@ -25,6 +26,7 @@ public final class PaxosMetrics implements MeterBinder, AutoCloseable {
 
     /**
      * Creates the metrics of a node.
+     *
      * @param node a running node
      */
     public PaxosMetrics(PaxosNode<?, ?> node) {
@@ -33,6 +35,7 @@ public final class PaxosMetrics implements MeterBinder, AutoCloseable {
 
     /**
      * Creates the metrics of a node, with additional tags.
+     *
      * @param node a running node
      * @param tags added to every metric; required if nodes of several clusters share a registry
      */
@@ -46,6 +49,7 @@ public final class PaxosMetrics implements MeterBinder, AutoCloseable {
 
     /**
      * Registers the metrics and starts recording them. May be called for several registries.
+     *
      * @param registry the registry; if it throws, the exception propagates and no metric remains registered
      */
     @Override

@@ -19,6 +19,7 @@ import org.jspecify.annotations.Nullable;
  * A {@link PaxosHost} that stores ranges. The servers of a cluster create the directory and the first range
  * automatically. Each server then maintains, splits and merges the ranges that it leads. Applications access the
  * servers through {@link Ranges}, from the same process or another. See {@code docs/guide/ranges.md}.
+ *
  * <p>All methods may be called from any thread. Only {@link #close} blocks.
  */
 public final class RangeServer implements AutoCloseable {
@@ -35,6 +36,7 @@ public final class RangeServer implements AutoCloseable {
 
     /**
      * Creates a builder for a server.
+     *
      * @param host the configuration of the server's host; the group types for ranges are added to any that it already
      *     has
      * @return a builder
@@ -50,6 +52,7 @@ public final class RangeServer implements AutoCloseable {
 
     /**
      * Moves a replica of a range to another host while the range serves requests. May be called on any server.
+     *
      * @param range the range number, as reported by {@link Ranges#status}
      * @param from a host that has a replica of the range; it may be down
      * @param to a host that has no replica of the range
@@ -88,6 +91,7 @@ public final class RangeServer implements AutoCloseable {
         /**
          * Sets the clock, from which clients also get the time. The default is {@link IntervalClock#hybrid}. Views
          * provide the guarantee of a bounded clock only once all servers have one.
+         *
          * @param clock the clock
          * @return this
          */
@@ -99,6 +103,7 @@ public final class RangeServer implements AutoCloseable {
         /**
          * Sets the TLS configuration with which the server connects to hosts that use TLS. The server connects as a
          * client, which must be authorized to propose and to read.
+         *
          * @param tls that client's identity and trusted certificates
          * @return this
          */
@@ -110,6 +115,7 @@ public final class RangeServer implements AutoCloseable {
         /**
          * Sets the number of replicas of the directory and of each new range. The default is three, or the number of
          * hosts if there are fewer.
+         *
          * @param replicas 1 to 9
          * @return this
          */
@@ -121,6 +127,7 @@ public final class RangeServer implements AutoCloseable {
         /**
          * Sets the size above which a range splits. The default is 64 MiB. Two adjacent ranges merge only below a
          * quarter of this size. A larger size means fewer ranges, but snapshots and splits delay each range for longer.
+         *
          * @param bytes heap usage, as counted by {@link RangeStatus#bytes}; at least 4 KiB
          * @return this
          */
@@ -132,6 +139,7 @@ public final class RangeServer implements AutoCloseable {
         /**
          * Sets the load at which a range splits. The default is 20,000 requests per second for one minute. Two adjacent
          * ranges merge only below a tenth of this rate.
+         *
          * @param callsPerSecond reads and commits per second at the range's leader; positive
          * @param lasting how long the load must be sustained; positive
          * @return this
@@ -144,6 +152,7 @@ public final class RangeServer implements AutoCloseable {
 
         /**
          * Sets how long two small adjacent ranges must have low load before they merge. The default is 10 minutes.
+         *
          * @param quiet the duration; positive
          * @return this
          */
@@ -154,6 +163,7 @@ public final class RangeServer implements AutoCloseable {
 
         /**
          * Starts the host and the server.
+         *
          * @return the running server, which keeps its process alive until it is closed
          * @throws PaxosException.InvalidConfiguration if a setting is invalid
          * @throws PaxosException.StartFailed as {@link PaxosHost.Builder#start}

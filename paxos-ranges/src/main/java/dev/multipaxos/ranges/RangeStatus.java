@@ -10,6 +10,7 @@ import java.util.Objects;
 /**
  * The status of a range, as reported by its leader, or by another replica if it has no leader. Later versions may add
  * components.
+ *
  * @param range the range number, which is never reused
  * @param start the lowest key in human-readable form, {@code table/key}, in hex if it is not text; empty for the first
  *     range

@@ -24,9 +24,11 @@ import org.jspecify.annotations.Nullable;
 /**
  * A client of a sorted map that {@link RangeServer}s store in many groups. Transactions over any keys are strictly
  * serializable, regardless of clock accuracy. See {@code docs/guide/ranges.md}.
+ *
  * <p><b>Threads.</b> One client serves any number of threads. Each call blocks until it has a result, and runs the
  * given function on the calling thread. An interrupt ends the call with one of the failures below, and the interrupt
  * status stays set.
+ *
  * <p><b>Failures</b> are {@link RangesException}s and {@link PaxosException}s. Nothing was written unless {@link
  * PaxosException#mayHaveBeenApplied} returns true; in that case the transaction takes effect atomically or not at all.
  * Within a transaction, any other read or write through the same client throws {@link IllegalStateException}.
@@ -55,6 +57,7 @@ public final class Ranges implements AutoCloseable {
 
     /**
      * Starts a client with the default settings. It connects in the background, and calls wait for the connection.
+     *
      * @param servers the addresses of some of the hosts, each as {@code host:port}
      * @return the client
      * @throws PaxosException.InvalidConfiguration if an address is malformed or none is given
@@ -70,6 +73,7 @@ public final class Ranges implements AutoCloseable {
 
     /**
      * Returns a handle to a table. No request is sent: a table exists as soon as it has a key.
+     *
      * @param name the table name, which is case-sensitive
      * @param keys the key codec; keys are compared and ordered by their encoded, unsigned bytes
      * @param values the value codec
@@ -87,6 +91,7 @@ public final class Ranges implements AutoCloseable {
      * Runs a function as a transaction and retries it from the start after each conflict, so the function must have no
      * side effects. An attempt that is going to fail may read inconsistent values; its result or exception is then
      * discarded. Any other exception from the function propagates to the caller, and nothing is written.
+     *
      * @param work reads and writes at most 1,000,000 bytes in total, and scans at most 10,000 keys
      * @param <T> the result type
      * @return the result of the attempt that committed
@@ -146,6 +151,7 @@ public final class Ranges implements AutoCloseable {
      * Reads a consistent snapshot of all ranges. The view does not block writers, and the function runs once. The
      * snapshot includes everything that this client has written or read; with a bounded clock, everything that any
      * client has.
+     *
      * @param work reads for up to 60 s
      * @param <T> the result type
      * @return the function's result
@@ -159,6 +165,7 @@ public final class Ranges implements AutoCloseable {
      * Reads a consistent, possibly stale snapshot of all ranges from the nearest replica of each. The snapshot may lack
      * this client's own writes. With {@link IntervalClock#hybrid}, the age is inaccurate by up to the clock skew
      * between the hosts.
+     *
      * @param maxAge the maximum staleness, capped at 30 s
      * @param work reads until the snapshot is 60 s old
      * @param <T> the result type
@@ -197,6 +204,7 @@ public final class Ranges implements AutoCloseable {
     /**
      * Splits a range at a key while it serves requests. The boundary remains until {@link #merge} removes it. This
      * operation is idempotent.
+     *
      * @param table the key's table
      * @param key the lowest key of the upper range; it need not have a value
      * @param <K> the key type
@@ -211,6 +219,7 @@ public final class Ranges implements AutoCloseable {
     /**
      * Merges the range that starts at a key into the preceding range while both serve requests. Does nothing if no
      * range starts at the key.
+     *
      * @param table the key's table
      * @param key the lowest key of the upper range
      * @param <K> the key type
@@ -267,6 +276,7 @@ public final class Ranges implements AutoCloseable {
 
         /**
          * Sets the hosts to contact first. A subset is enough, because the client discovers the others.
+         *
          * @param servers the addresses, each as {@code host:port}
          * @return this
          */
@@ -278,6 +288,7 @@ public final class Ranges implements AutoCloseable {
         /**
          * Sets the timeout for one request, which is also how long a transaction or read keeps retrying. The default is
          * 10 s. With less than 3 s, a call may fail on keys that a crashed client still holds.
+         *
          * @param deadline the timeout; positive
          * @return this
          */
@@ -288,6 +299,7 @@ public final class Ranges implements AutoCloseable {
 
         /**
          * Enables TLS, which is off by default.
+         *
          * @param tls the client's identity and trusted certificates
          * @return this
          */
@@ -299,6 +311,7 @@ public final class Ranges implements AutoCloseable {
         /**
          * Sets a bounded clock, which saves the client from requesting the time from a host. Use it only if the hosts
          * also have bounded clocks. By default, or if the clock is unbounded, the client uses the hosts' clock.
+         *
          * @param clock the clock
          * @return this
          */
@@ -309,6 +322,7 @@ public final class Ranges implements AutoCloseable {
 
         /**
          * Starts the client. It connects in the background, and calls wait for the connection.
+         *
          * @return the running client
          * @throws PaxosException.InvalidConfiguration if any settings are invalid; the message lists all of them
          */

@@ -17,6 +17,7 @@ public abstract sealed class RangesException extends RuntimeException {
 
         /**
          * Reports a conflict.
+         *
          * @param message names the key of the last conflict
          */
         public Conflict(String message) {
@@ -33,6 +34,7 @@ public abstract sealed class RangesException extends RuntimeException {
 
         /**
          * Reports a view that has expired.
+         *
          * @param message gives the time of the view and the time of the range
          */
         public TooOld(String message) {
@@ -46,6 +48,7 @@ public abstract sealed class RangesException extends RuntimeException {
 
         /**
          * Reports a clock that cannot be used.
+         *
          * @param message gives the clock's reading and the remedy
          */
         public WrongClock(String message) {

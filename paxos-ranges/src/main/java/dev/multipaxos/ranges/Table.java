@@ -15,6 +15,7 @@ import org.jspecify.annotations.Nullable;
  * A map whose keys are ordered by their encoded bytes. Keys and values must not be null. A table is only a key
  * namespace: one transaction can use several tables, and a range may hold parts of several. See {@link Ranges} for
  * threading and failures.
+ *
  * @param <K> the key type
  * @param <V> the value type
  */
@@ -22,6 +23,7 @@ public final class Table<K, V> {
 
     /**
      * A key and its value.
+     *
      * @param key the key
      * @param value its value
      * @param <K> the key type
@@ -82,6 +84,7 @@ public final class Table<K, V> {
     /**
      * Reads a key outside a transaction. The read sees every previously acknowledged transaction, except that a {@link
      * #cached} table may miss the most recent ones.
+     *
      * @param key the key
      * @return the value, or empty if the key has none
      * @throws IllegalArgumentException if the key is longer than {@link Ranges#KEY_BYTES_MAX}
@@ -98,6 +101,7 @@ public final class Table<K, V> {
 
     /**
      * Writes a key in its own transaction.
+     *
      * @param key the key
      * @param value its value
      * @throws IllegalArgumentException as {@link Transaction#put}
@@ -112,6 +116,7 @@ public final class Table<K, V> {
 
     /**
      * Deletes a key in its own transaction. The key need not exist.
+     *
      * @param key the key
      * @throws IllegalStateException if called within a transaction
      */
@@ -124,6 +129,7 @@ public final class Table<K, V> {
 
     /**
      * Returns this table with a 16 MiB cache; see {@link #cached(Duration, long)}.
+     *
      * @param maxAge the maximum staleness of a value returned by {@link #get}
      * @return a handle to the same table with a new cache; keep it and reuse it
      */
@@ -135,6 +141,7 @@ public final class Table<K, V> {
      * Returns this table with an in-process cache. {@link #get} reads from the cache, and sees every transaction that
      * was acknowledged more than {@code maxAge} earlier or that wrote through the returned object. Transactions also
      * read from the cache: a stale value causes a retry, never an incorrect commit. Scans and views bypass the cache.
+     *
      * @param maxAge the maximum staleness of a value returned by {@link #get}, by this process's monotonic clock
      * @param bytesMax the approximate maximum heap usage; the least recently used entries are evicted first
      * @return a handle to the same table with a new cache; keep it and reuse it

@@ -36,6 +36,7 @@ public final class Transaction extends View {
 
     /**
      * Writes a key.
+     *
      * @param table the key's table
      * @param key the key
      * @param value the value, which is encoded immediately
@@ -51,6 +52,7 @@ public final class Transaction extends View {
 
     /**
      * Deletes a key. The key need not exist.
+     *
      * @param table the key's table
      * @param key the key
      * @param <K> the key type

@@ -37,6 +37,7 @@ public sealed class View permits Transaction {
 
     /**
      * Reads a key.
+     *
      * @param table the key's table
      * @param key the key
      * @param <K> the key type
@@ -51,6 +52,7 @@ public sealed class View permits Transaction {
 
     /**
      * Scans an entire table.
+     *
      * @param table the table
      * @param <K> the key type
      * @param <V> the value type
@@ -62,6 +64,7 @@ public sealed class View permits Transaction {
 
     /**
      * Scans a table from a key to its end.
+     *
      * @param table the table
      * @param from the start key, inclusive
      * @param <K> the key type
@@ -74,6 +77,7 @@ public sealed class View permits Transaction {
 
     /**
      * Scans the keys of a table between two bounds.
+     *
      * @param table the table
      * @param from the start key, inclusive
      * @param to the end key, exclusive

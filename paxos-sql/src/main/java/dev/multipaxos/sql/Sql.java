@@ -7,6 +7,7 @@ import org.jspecify.annotations.Nullable;
  * Runs statements inside a transaction. Each {@code ?} is bound to an argument: an integer, a floating-point number, a
  * boolean (1 or 0), a string, a {@code byte[]} or null. Pass values as arguments instead of embedding them in the
  * statement. This prevents SQL injection and lets SQLite prepare each statement once.
+ *
  * <p>An instance is valid only while the transaction runs, and only on its thread.
  */
 public interface Sql {
@@ -14,6 +15,7 @@ public interface Sql {
     /**
      * Runs a statement that returns rows: {@code SELECT}, {@code VALUES}, {@code WITH}, or a write with {@code
      * RETURNING}.
+     *
      * @param sql one statement
      * @param arguments the value for each {@code ?}
      * @return all rows
@@ -23,6 +25,7 @@ public interface Sql {
 
     /**
      * Runs a query that returns one integer.
+     *
      * @param sql a query for one row of one column
      * @param arguments the value for each {@code ?}
      * @return the integer
@@ -32,6 +35,7 @@ public interface Sql {
 
     /**
      * Runs a statement that modifies rows.
+     *
      * @param sql one {@code INSERT}, {@code REPLACE}, {@code UPDATE} or {@code DELETE}
      * @param arguments the value for each {@code ?}
      * @return the number of changed rows
@@ -45,6 +49,7 @@ public interface Sql {
      * Makes the transaction retry if another transaction changes the table before this one commits. Use it for data
      * that the transaction only reads, such as a check that another person is on call. Rows that the transaction writes
      * are checked automatically.
+     *
      * @param table the table name
      * @throws SqlException.Failed if there is no such table
      */

@@ -17,6 +17,7 @@ public final class SqlBatch {
 
     /**
      * Adds a statement that modifies rows.
+     *
      * @param sql one {@code INSERT}, {@code REPLACE}, {@code UPDATE} or {@code DELETE}
      * @param arguments the value for each {@code ?}, as in {@link Sql}
      * @return this
@@ -27,6 +28,7 @@ public final class SqlBatch {
 
     /**
      * Adds a query, which sees the changes of the preceding statements.
+     *
      * @param sql as in {@link Sql#query}
      * @param arguments the value for each {@code ?}, as in {@link Sql}
      * @return this
@@ -45,6 +47,7 @@ public final class SqlBatch {
 
     /**
      * Sets how many rows the preceding statement must change or return. If the number differs, the batch has no effect.
+     *
      * @param rows the expected number of rows
      * @return this
      * @throws IllegalStateException if there is no statement yet

@@ -26,6 +26,7 @@ public final class SqlClient implements AutoCloseable {
 
     /**
      * Starts a client.
+     *
      * @param servers the addresses of some members, each as {@code host:port}; the client discovers the others
      * @return the running client
      * @throws dev.multipaxos.PaxosException.InvalidConfiguration if an address is invalid
@@ -36,6 +37,7 @@ public final class SqlClient implements AutoCloseable {
 
     /**
      * Starts a client with custom settings, such as TLS.
+     *
      * @param settings configures the builder; must set {@link PaxosClient.Builder#servers servers}
      * @return the running client
      * @throws dev.multipaxos.PaxosException.InvalidConfiguration if a setting is invalid
@@ -49,6 +51,7 @@ public final class SqlClient implements AutoCloseable {
     /**
      * Runs statements as one atomic transaction. A member executes them speculatively, and runs them again, up to 50
      * times, if other transactions have changed the same rows meanwhile.
+     *
      * @param batch the statements
      * @return the result of each statement, once the changes are durable on a majority of members
      * @throws SqlException if a statement fails or changes an unexpected number of rows; the batch has no effect
@@ -67,6 +70,7 @@ public final class SqlClient implements AutoCloseable {
 
     /**
      * Runs a query that returns up to 1 MiB of rows.
+     *
      * @param consistency the required read consistency
      * @param sql one query
      * @param arguments the value for each {@code ?}, as in {@link Sql}

@@ -19,6 +19,7 @@ public abstract sealed class SqlException extends RuntimeException {
 
         /**
          * Creates the exception.
+         *
          * @param message describes the failure and its reason
          * @param cause the exception from SQLite's driver, if available in this process
          */
@@ -36,6 +37,7 @@ public abstract sealed class SqlException extends RuntimeException {
 
         /**
          * Creates the exception.
+         *
          * @param message names the constraint and its location
          * @param cause the exception from SQLite's driver, if available in this process
          */
@@ -52,6 +54,7 @@ public abstract sealed class SqlException extends RuntimeException {
 
         /**
          * Creates the exception.
+         *
          * @param message describes the rejected statement, the reason and the remedy
          */
         public Refused(String message) {
@@ -65,6 +68,7 @@ public abstract sealed class SqlException extends RuntimeException {
 
         /**
          * Creates the exception.
+         *
          * @param message names the statement and the expected and actual numbers
          */
         public UnexpectedRows(String message) {
@@ -81,6 +85,7 @@ public abstract sealed class SqlException extends RuntimeException {
 
         /**
          * Creates the exception.
+         *
          * @param message gives the number of attempts and the last conflict
          */
         public Conflict(String message) {

@@ -31,6 +31,7 @@ public final class SqlRow {
 
     /**
      * Returns the value of a column.
+     *
      * @param column the case-insensitive column name; if several columns have this name, the first is used
      * @return the value; null for NULL
      * @throws IllegalArgumentException if there is no such column; the message lists the existing columns
@@ -46,6 +47,7 @@ public final class SqlRow {
 
     /**
      * Returns the value of an integer column.
+     *
      * @param column as in {@link #get}
      * @return the integer
      * @throws IllegalArgumentException if there is no such column, or its value is not an integer
@@ -56,6 +58,7 @@ public final class SqlRow {
 
     /**
      * Returns the value of a numeric column.
+     *
      * @param column as in {@link #get}
      * @return the number; an integer is converted to the nearest double
      * @throws IllegalArgumentException if there is no such column, or its value is not a number
@@ -66,6 +69,7 @@ public final class SqlRow {
 
     /**
      * Returns the value of a text column.
+     *
      * @param column as in {@link #get}
      * @return the text
      * @throws IllegalArgumentException if there is no such column, or its value is not text
@@ -76,6 +80,7 @@ public final class SqlRow {
 
     /**
      * Returns the value of a blob column.
+     *
      * @param column as in {@link #get}
      * @return a copy of the bytes
      * @throws IllegalArgumentException if there is no such column, or its value is not a blob

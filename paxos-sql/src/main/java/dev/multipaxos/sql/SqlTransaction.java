@@ -6,6 +6,7 @@ import org.jspecify.annotations.Nullable;
  * A function that {@link SqlDatabase#transact} runs. It may be retried if other transactions change the same rows, so
  * it must have no side effects outside the database. It must not block, because this member executes no commands while
  * it runs.
+ *
  * @param <T> the result type
  * @param <E> the checked exception that it may throw
  */
@@ -14,6 +15,7 @@ public interface SqlTransaction<T extends @Nullable Object, E extends Exception>
 
     /**
      * Reads and writes the database. An exception rolls back the transaction and propagates to the caller.
+     *
      * @param sql runs statements
      * @return the result for the caller
      * @throws E if the application aborts the transaction

@@ -7,10 +7,10 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** A thread that does one piece of work after the other; it begins with the first one and ends with {@link #close}. */
+/** A thread that runs tasks sequentially. It starts with the first task and ends with {@link #close}. */
 final class BackgroundThread implements Executor, Closeable {
     private final ExecutorService executor;
-    private volatile @Nullable Thread thread; // once it had something to do
+    private volatile @Nullable Thread thread; // null until the first task
 
     BackgroundThread(String name) {
         executor = Executors.newSingleThreadExecutor(work -> {
@@ -25,7 +25,7 @@ final class BackgroundThread implements Executor, Closeable {
         executor.execute(work);
     }
 
-    /** Waits until everything is done and the thread is gone, also if the caller is interrupted: let the work be short. */
+    /** Waits for all tasks and the thread to end, even if the caller is interrupted. Tasks must therefore be short. */
     @Override
     public void close() {
         executor.shutdown();
@@ -36,7 +36,7 @@ final class BackgroundThread implements Executor, Closeable {
                 ended = executor.awaitTermination(1, TimeUnit.HOURS);
                 Thread last = thread;
                 if (ended && last != null) {
-                    last.join(); // a terminated executor's thread may still be on its way out
+                    last.join(); // The thread of a terminated executor may still be exiting.
                 }
             } catch (InterruptedException e) {
                 ended = false;

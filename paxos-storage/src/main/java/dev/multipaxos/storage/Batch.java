@@ -8,13 +8,13 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * What was appended since the last sync, laid out as it goes to the file, in direct buffers that are used again. A record
- * never spans two buffers. The CRCs come last, when the place in the file is known. Owned by the storage thread.
+ * The records appended since the last sync, in their on-disk layout, in reusable direct buffers. A record never spans
+ * two buffers. CRCs are computed last, once the file offset is known. Owned by the storage thread.
  */
 final class Batch {
     private static final int CHUNK_BYTES = 256 * 1024;
 
-    /** Buffers above this are given back after use. */
+    /** Buffers beyond this total size are released after use. */
     private static final int KEPT_BYTES = 8 * 1024 * 1024;
 
     private final List<ByteBuffer> chunks = new ArrayList<>();
@@ -39,18 +39,18 @@ final class Batch {
         return records == 0;
     }
 
-    /** {@return the bytes of the batch with its header} */
+    /** {@return the size of the batch in bytes, including its header} */
     long bytes() {
         return RecordLayout.headerLength(marks.count() + previousMarks.count()) + bytes;
     }
 
-    /** {@return the bytes of the batch if a record of this group and length joined it} */
+    /** {@return the size that the batch would have with another record of this group and length} */
     long bytesWith(int group, long length) {
         int added = marks.contains(group) ? 0 : 1;
         return RecordLayout.headerLength(marks.count() + previousMarks.count() + added) + bytes + length;
     }
 
-    /** Adds a record, which takes this length in the file. */
+    /** Adds a record with the given on-disk length. */
     void add(
             int group, int kind, long slotFrom, long slotTo, long round, int node, Bytes head, Bytes body, int length) {
         int bodyBytes = head.length() + body.length();
@@ -81,16 +81,14 @@ final class Batch {
     }
 
     /**
-     * Completes the batch for its place, and encrypts the bodies if the segment is of that kind.
+     * Finalizes the batch for its file offset, and encrypts the bodies if the segment is encrypted.
      *
-     * @param chain computes the CRCs
-     * @param segment the segment
-     * @param offset the place in the file
-     * @param number the number of the batch
-     * @param syncedUpTo the durable position at this moment
-     * @param previousCrc the CRC of the record before
-     * @return the buffers to write, ready to be read. Behind the last record they fill a page that they begin with zeros: a page that is
-     *     written in part must be read first, if a file that was used before is not in memory any more
+     * @param offset the offset in the segment file
+     * @param number the batch number
+     * @param syncedUpTo the current durable position
+     * @param previousCrc the CRC of the preceding record
+     * @return the buffers to write. If the batch starts a new page, the rest of that page is padded with zeros, because
+     *     a partial write to an uncached page of a recycled file would have to read the page first
      */
     ByteBuffer[] seal(Chain chain, Segment segment, long offset, long number, long syncedUpTo, int previousCrc)
             throws StorageException {
@@ -153,7 +151,11 @@ final class Batch {
         return sources;
     }
 
-    /** Tells the index where the records of the sealed batch are; they are durable. {@return the CRC of the last one} */
+    /**
+     * Adds the records of the sealed batch to the index. They must be durable.
+     *
+     * @return the CRC of the last record
+     */
     int publish(SlotIndex index, int offset, int previousCrc) {
         int place = offset;
         int crc = previousCrc;
@@ -170,7 +172,7 @@ final class Batch {
         return crc;
     }
 
-    /** Begins the next batch. */
+    /** Starts the next batch. */
     void next() {
         GroupMarks swapped = previousMarks;
         previousMarks = marks;

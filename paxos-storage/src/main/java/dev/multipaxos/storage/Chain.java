@@ -5,14 +5,15 @@ import java.nio.ByteOrder;
 import java.util.zip.CRC32C;
 
 /**
- * Computes the CRC of a record so that it fits only where it was written: it begins with the cluster, the storage, the
- * segment, the place in the file and the CRC of the record before. One check finds bit rot, a write that went to another
- * place, a stale page and a swapped segment.
+ * Computes a record's CRC so that it is valid only where the record was written. The CRC is seeded with the cluster,
+ * the storage, the segment, the file offset and the CRC of the preceding record. One check thus detects bit rot, a
+ * misdirected write, a stale page and a swapped segment.
  *
- * <p>A batch header is computed as if no record were before it, and holds the CRC of that record as a field: so it can be
- * recognised behind a damaged record, which is how damage is told from a torn tail.
+ * <p>A batch header's CRC is computed as if no record preceded it, and the header stores the preceding CRC as a field.
+ * The header can therefore be recognised after a corrupt record, which is how recovery distinguishes corruption from a
+ * torn tail.
  *
- * <p>Not for several threads.
+ * <p>Not thread-safe.
  */
 final class Chain {
     private final CRC32C crc = new CRC32C();
@@ -26,12 +27,12 @@ final class Chain {
      * Computes the CRC of a record.
      *
      * @param segment the id of its segment
-     * @param offset its place in the file
-     * @param previous the CRC of the record before, 0 for a batch header
+     * @param offset its offset in the file
+     * @param previous the CRC of the preceding record; 0 for a batch header
      * @param buffer holds the record; its position and limit are changed
      * @param from the index of the record in the buffer
      * @param length the length of the record
-     * @return the CRC of everything but its last four bytes
+     * @return the CRC of all but the record's last four bytes
      */
     int crc(long segment, long offset, int previous, ByteBuffer buffer, int from, int length) {
         seed.putLong(16, segment).putLong(24, offset).putInt(32, previous);

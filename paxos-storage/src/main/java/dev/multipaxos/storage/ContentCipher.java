@@ -10,18 +10,18 @@ import javax.crypto.spec.GCMParameterSpec;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Encrypts and decrypts the pieces of files, with AES-256 in Galois/Counter Mode. A piece has a number, which makes the
- * nonce: no two pieces of a file have the same one. Not for several threads.
+ * Encrypts and decrypts pieces of files with AES-256 in Galois/Counter Mode. Each piece has a number that is unique
+ * within its file and forms the nonce. Not thread-safe.
  */
 final class ContentCipher {
-    /** So much longer is a piece when it is encrypted. */
+    /** The size of the authentication tag that encryption adds to a piece. */
     static final int TAG_BYTES = 16;
 
     private static final int NONCE_BYTES = 12;
 
     private final Keyring keys;
     private final byte[] nonce = new byte[NONCE_BYTES];
-    private @Nullable Cipher cipher; // made when it is needed: mostly nothing is encrypted
+    private @Nullable Cipher cipher; // created lazily, because most storages are not encrypted
     private @Nullable Encryption last;
     private @Nullable SecretKey keyOfLast;
 
@@ -30,14 +30,14 @@ final class ContentCipher {
     }
 
     /**
-     * Encrypts a piece in its place.
+     * Encrypts a piece in place.
      *
-     * @param how the encryption of the file, which this life has begun
+     * @param how the encryption parameters of the file, which must have been created in this run
      * @param number the number of the piece
-     * @param head what is not encrypted but belongs to it
-     * @param buffer holds the piece, and has room for {@link #TAG_BYTES} behind it
-     * @param at where the piece begins
-     * @param length its length before
+     * @param head associated data, which is authenticated but not encrypted
+     * @param buffer holds the piece, followed by space for {@link #TAG_BYTES}
+     * @param at the index of the piece in the buffer
+     * @param length the plaintext length
      */
     void encrypt(Encryption how, long number, ByteBuffer head, ByteBuffer buffer, int at, int length)
             throws StorageException {
@@ -52,13 +52,13 @@ final class ContentCipher {
     /**
      * Decrypts a piece.
      *
-     * @param how the encryption of the file
+     * @param how the encryption parameters of the file
      * @param number the number of the piece
-     * @param head what is not encrypted but belongs to it
-     * @param source the piece, with what encryption has added
-     * @param target gets what it was before
-     * @return false if somebody without the key has changed it, or what belongs to it
-     * @throws StorageException if the key is not there
+     * @param head associated data, which is authenticated but not encrypted
+     * @param source the ciphertext and its tag
+     * @param target receives the plaintext
+     * @return false if the piece or its associated data fails authentication
+     * @throws StorageException if the key is not available
      */
     boolean decrypt(Encryption how, long number, ByteBuffer head, ByteBuffer source, ByteBuffer target)
             throws StorageException {

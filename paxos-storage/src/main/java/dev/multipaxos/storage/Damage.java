@@ -6,14 +6,14 @@ import dev.multipaxos.spi.StorageException.Code;
 import java.io.IOException;
 
 /**
- * A place where records that were durable cannot be read any more: the disk has lost or changed them, or gives an error.
+ * The location of durable records that are now corrupt or unreadable.
  *
  * @param path the file
- * @param offset where the first of them begins
+ * @param offset the offset of the first affected record
  */
 record Damage(String path, long offset) {
 
-    /** Tells a visitor what may be lost. One that does not go on gets the place into its exception. */
+    /** Reports the possible loss to a visitor. If the visitor throws, the location is added to the exception. */
     void tell(RecordVisitor visitor, int group, long slotFrom, long slotTo, long round, int node)
             throws StorageException {
         try {
@@ -27,7 +27,7 @@ record Damage(String path, long offset) {
         }
     }
 
-    /** Tells a visitor what the marks of a batch say of it. */
+    /** Reports the loss of a batch to a visitor, as described by the batch's group marks. */
     void tell(RecordVisitor visitor, GroupMarks lost) throws StorageException {
         for (int i = 0; i < lost.count(); i++) {
             tell(visitor, lost.group(i), lost.slotFrom(i), lost.slotTo(i), lost.promisedRound(i), lost.promisedNode(i));

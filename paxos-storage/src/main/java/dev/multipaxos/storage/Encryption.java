@@ -7,15 +7,15 @@ import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a file says of how its content is encrypted. Nobody can do anything with it who does not have the key.
+ * The encryption parameters stored in a file. They are useless without the key.
  *
  * <pre>
  *  length of the id u16, 0 if the content is not encrypted   id …   salt 32 bytes   proof 16 bytes
  * </pre>
  *
  * @param keyId the id of the key
- * @param salt drawn at random when the file was begun: with the key it makes the file's own key ({@link Keyring})
- * @param proof follows from the key and the salt: another key under the same id is known by it, and not taken for damage
+ * @param salt a random value chosen when the file was created; with the key it yields the file key ({@link Keyring})
+ * @param proof derived from the key and the salt, so that a wrong key with the same id is not mistaken for corruption
  */
 record Encryption(String keyId, Bytes salt, Bytes proof) {
     static final int ID_BYTES_MAX = 1024;
@@ -33,9 +33,9 @@ record Encryption(String keyId, Bytes salt, Bytes proof) {
     }
 
     /**
-     * Reads what {@link #write} wrote.
+     * Decodes the format of {@link #write}.
      *
-     * @throws BufferUnderflowException if it cannot be that
+     * @throws BufferUnderflowException if the data is malformed
      */
     static @Nullable Encryption read(ByteBuffer source) {
         int length = source.getShort() & 0xFFFF;

@@ -3,32 +3,32 @@ package dev.multipaxos.storage;
 import java.util.Arrays;
 
 /**
- * What {@link SlotIndex} knows of one group: for each block the slots in it, and for each segment what must be obsolete before
- * that can go. Blocks and segments are known by numbers that only rise. Guarded by the index.
+ * The part of {@link SlotIndex} for one group: the slot range in each block, and what must be obsolete before each
+ * segment can be deleted. Block and segment numbers only increase. Guarded by the index.
  */
 final class GroupIndex {
 
-    // by block that holds slots of the group, in order
+    // One entry per block that holds slots of the group, in order.
     int count;
     int[] block = new int[4];
     int[] bytes = new int[4];
     long[] slotFrom = new long[4];
     long[] slotTo = new long[4];
 
-    // by segment that holds records of the group, in order
+    // One entry per segment that holds records of the group, in order.
     private int segments;
     private int[] segment = new int[4];
     private long[] highestSlot = new long[4]; // 0 if it holds none
     private long[] slotlessEnd =
-            new long[4]; // where the last record ends that touches no slot, a journal position, or 0
+            new long[4]; // journal position of the end of the last record without slots, or 0
 
-    private int firstUncopied; // what the segments before this one hold stands in later ones, too
+    private int firstUncopied; // The content of earlier segments has been copied to later ones.
 
     void copiedBefore(int inSegment) {
         firstUncopied = Math.max(firstUncopied, inSegment);
     }
 
-    /** Notes a record that touches slots. */
+    /** Adds a record that covers slots. */
     void add(int inBlock, int length, long from, long to) {
         if (count == 0 || block[count - 1] != inBlock) {
             if (count == block.length) {
@@ -49,11 +49,11 @@ final class GroupIndex {
     }
 
     /**
-     * Notes that a segment holds a record, or may hold one that is lost.
+     * Records that a segment holds a record of the group, or may hold a corrupt one.
      *
      * @param inSegment the number of the segment
-     * @param to the last slot that the record touches, 0 if it touches none
-     * @param end where it ends, a journal position
+     * @param to the last slot that the record covers; 0 if it covers none
+     * @param end the journal position of the record's end
      */
     void hold(int inSegment, long to, long end) {
         if (segments == 0 || segment[segments - 1] != inSegment) {
@@ -74,7 +74,7 @@ final class GroupIndex {
         }
     }
 
-    /** {@return the number of the first segment that holds something not obsolete, or {@code none}} */
+    /** {@return the number of the first segment with a record that is still needed, or {@code none}} */
     int firstNeeded(TrimPoint point, int none) {
         for (int i = lowerBound(segment, segments, firstUncopied); i < segments; i++) {
             if (highestSlot[i] > point.upTo() || slotlessEnd[i] > point.restatedFrom()) {
@@ -84,7 +84,11 @@ final class GroupIndex {
         return none;
     }
 
-    /** Forgets what is in front of a block, the first of a segment. {@return whether anything is left} */
+    /**
+     * Drops the entries before a block that starts a segment.
+     *
+     * @return whether any entries remain
+     */
     boolean dropBefore(int firstBlock, int firstSegment) {
         int gone = lowerBound(block, count, firstBlock);
         count -= gone;

@@ -3,7 +3,10 @@ package dev.multipaxos.storage;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 
-/** What a batch says of each group it touches: the promised ballot at its end, and the range of slots. Reused, no garbage. */
+/**
+ * A batch's summary of each group in it: the promised ballot at the end of the batch, and the slot range. Instances are
+ * reused to avoid garbage.
+ */
 final class GroupMarks {
     private int count;
     private int[] group = new int[8];
@@ -29,12 +32,12 @@ final class GroupMarks {
         return promisedNode[index];
     }
 
-    /** {@return the first slot touched, 0 if none is} */
+    /** {@return the first slot covered, or 0 if there is none} */
     long slotFrom(int index) {
         return slotFrom[index];
     }
 
-    /** {@return the last slot touched, 0 if none is} */
+    /** {@return the last slot covered, or 0 if there is none} */
     long slotTo(int index) {
         return slotTo[index];
     }
@@ -43,7 +46,7 @@ final class GroupMarks {
         return table[place(wanted)] != 0;
     }
 
-    /** Notes a record; slots 0 to 0 mean that it touches none. */
+    /** Adds a record to the summary. The slot range 0 to 0 means that the record covers no slots. */
     void touch(int wanted, long round, int node, long from, long to) {
         int place = place(wanted);
         int index = table[place] - 1;

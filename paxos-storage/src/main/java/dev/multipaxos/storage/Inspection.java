@@ -13,9 +13,9 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads a directory as a start would, and changes nothing; but where a start stops, this says what is wrong and goes on behind
- * it. What is damage and what is a tail that was not finished it decides by the same rule as {@link JournalRecovery}: by the highest
- * mark. All of that needs no key; only what was appended is told as it is in the file if its key is not there.
+ * Reads a directory as startup would, without modifying it. Where startup would fail, the inspection reports the
+ * problem and continues. It distinguishes corruption from a torn tail by the same rule as {@link JournalRecovery}: the
+ * highest sync mark. These checks need no encryption key; a record whose key is missing is reported as encrypted.
  */
 final class Inspection {
     private final Disk disk;
@@ -23,7 +23,7 @@ final class Inspection {
     private final ContentCipher cipher;
     private final DirectoryVisitor visitor;
     private List<String> names = List.of();
-    private long mark; // the highest seen, a journal position
+    private long mark; // the highest sync mark seen, a journal position
 
     Inspection(Disk disk, Keyring keys, DirectoryVisitor visitor) {
         this.disk = disk;
@@ -32,7 +32,7 @@ final class Inspection {
         this.visitor = visitor;
     }
 
-    /** {@return false if this is no directory of a storage} */
+    /** {@return false if the directory does not belong to a storage} */
     boolean run() throws IOException {
         names = disk.list();
         if (!names.contains(Owner.FILE) && !names.contains(Manifest.FILE)) {
@@ -144,7 +144,7 @@ final class Inspection {
         }
     }
 
-    /** An old manifest names a journal that is whole, and is not all of it. */
+    /** Reports segments that the manifest omits. A stale manifest lists a journal that is consistent but incomplete. */
     private void omitted(Owner owner, Manifest manifest) {
         Set<String> there = new HashSet<>(names);
         Set<String> listed = manifest.names();
@@ -159,7 +159,7 @@ final class Inspection {
         }
     }
 
-    /** {@return the name of a segment's file, which may not have got its own yet when the process ended} */
+    /** {@return a segment's file name, which may still be its temporary name if the process ended before the rename} */
     private String file(String name) {
         String unfinished = TailCopy.unfinished(name);
         return !names.contains(name) && names.contains(unfinished) ? unfinished : name;
@@ -187,7 +187,7 @@ final class Inspection {
         }
     }
 
-    /** Batch by batch; behind a bad record goes on at the next header of a batch that is what was written. */
+    /** Checks a segment batch by batch. After a bad record, it resumes at the next valid batch header. */
     private void records(SegmentScan scan, Segment segment, @Nullable SegmentHeader next, boolean last)
             throws IOException {
         SegmentHeader header = segment.header;
@@ -224,14 +224,14 @@ final class Inspection {
         visitor.end(segment.name, Math.min(at, limit), 0);
     }
 
-    /** {@return how much was written behind the end; of a file that was used before, as far as the next batch that is whole} */
+    /** {@return the number of bytes written after the end; in a recycled file, only up to the next valid batch} */
     private static long tail(SegmentScan scan, SegmentHeader header, long end) throws IOException {
         return header.usedBefore()
                 ? Math.max(0, scan.nextBatchHeader(end + 8, header.bytes()) - end)
                 : scan.endOfData(end) - end;
     }
 
-    /** {@return the place of the first bad record of a batch, or -1; then the scan is at its header} */
+    /** {@return the offset of a batch's first bad record, or -1, in which case the scan is at the batch header} */
     private static long badRecord(SegmentScan scan, long start, long limit, int crcBefore) throws IOException {
         if (!scan.moveTo(start, limit, 0)
                 || !scan.isBatchHeader()
@@ -250,7 +250,11 @@ final class Inspection {
         return scan.moveTo(start, limit, 0) ? -1 : start;
     }
 
-    /** Tells of a whole batch, at whose header the scan is, before and after. {@return the CRC of its last record} */
+    /**
+     * Reports an intact batch. The scan is at the batch header before and after the call.
+     *
+     * @return the CRC of the batch's last record
+     */
     private int tell(SegmentScan scan, Segment segment, long start) throws IOException {
         long end = start + scan.batchBytes();
         int crc = scan.crc();

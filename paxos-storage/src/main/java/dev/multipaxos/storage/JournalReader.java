@@ -13,16 +13,16 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Reads chosen parts of the durable journal while it is being written. Owned by the reading thread. */
+/** Reads selected parts of the durable journal while it is being written. Owned by the reading thread. */
 final class JournalReader {
-    /** Slots of interest may lie in several segments in turn; more files than this are not kept open. */
+    /** The maximum number of open files. The requested slots may alternate between several segments. */
     private static final int FILES_MAX = 8;
 
     private final Disk disk;
     private final SlotIndex index;
     private final Chain chain;
     private final ContentCipher cipher;
-    private final Map<Segment, DiskFile> files = new LinkedHashMap<>(); // the one opened first is closed first
+    private final Map<Segment, DiskFile> files = new LinkedHashMap<>(); // closed in the order of opening
 
     JournalReader(Disk disk, SlotIndex index, Owner owner, Keyring keys) {
         this.disk = disk;
@@ -31,7 +31,7 @@ final class JournalReader {
         this.cipher = new ContentCipher(keys);
     }
 
-    /** A record; or, if there is one, a damage, and between which slots something may be missing. */
+    /** A record or, if {@code damage} is set, a corrupt region and the slot range that may be missing. */
     private record Found(
             int kind,
             long slotFrom,
@@ -40,8 +40,8 @@ final class JournalReader {
             @Nullable Damage damage) {}
 
     /**
-     * Reads records. They are gathered first: which slots come whole within the budget is known only when all records of
-     * the blocks are known, for a later block may hold an earlier slot once more.
+     * Reads records. All records of the selected blocks are collected first, because a later block may hold an earlier
+     * slot again. Only then is it known which slots fit completely within the budget.
      */
     long read(int group, long slotFrom, long slotTo, long maxBytes, RecordVisitor visitor) throws IOException {
         closeTrimmed();
@@ -54,10 +54,10 @@ final class JournalReader {
                 if (areHeld(selection)) {
                     throw e;
                 }
-                continue; // a file was deleted under us, and the index does not name it any more
+                continue; // A file was deleted concurrently and is no longer in the index.
             }
             if (found.stream().anyMatch(record -> record.damage != null) && !areHeld(selection)) {
-                continue; // or it was being cut down
+                continue; // A file was being truncated concurrently.
             }
             if (!found.isEmpty()) {
                 return hand(group, found, lastWithin(found, from, selection.slotTo(), maxBytes), visitor);
@@ -156,7 +156,7 @@ final class JournalReader {
         return last;
     }
 
-    /** A file that is open keeps what space it has though it is deleted. */
+    /** Closes trimmed segments, because a deleted file keeps its disk space while it is open. */
     private void closeTrimmed() throws IOException {
         for (Iterator<Map.Entry<Segment, DiskFile>> open = files.entrySet().iterator(); open.hasNext(); ) {
             Map.Entry<Segment, DiskFile> file = open.next();
@@ -182,7 +182,7 @@ final class JournalReader {
         return file;
     }
 
-    /** Closes the files; an interrupted reader has lost its channel and opens another one next time. */
+    /** Closes the files. An interrupted reader has lost its channel and opens a new one on the next read. */
     void close() throws IOException {
         try {
             for (DiskFile file : files.values()) {

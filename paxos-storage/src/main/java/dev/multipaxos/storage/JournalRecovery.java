@@ -13,18 +13,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reads the journal back, batch by batch, and decides what its end is.
+ * Replays the journal batch by batch and determines where it ends.
  *
- * <p>A batch is written only after the force of the one before has returned, and says so. So a bad record below the highest
- * such mark, wherever that is found, was durable once: it is damage. A bad record above all of them is a torn tail: nobody
- * was told that it is there, and it is cut, with its whole batch. No guess is made from what a torn write may look like.
+ * <p>A batch is written only after the fsync of the previous batch has returned, and its header records the synced
+ * position (the mark). A bad record below the highest mark found anywhere was therefore durable once, and is
+ * corruption. A bad record above all marks is a torn tail: it was never acknowledged, so it is truncated with its
+ * entire batch. Recovery makes no assumptions about what a torn write looks like.
  *
- * <p>Damage is passed over and reported with its extent: what the header of the damaged batch says of it, or, if that is lost,
- * what the header of the next one repeats. If both are lost, nobody knows what this node has promised: then it stops.
+ * <p>Corruption is skipped and reported with its extent. The extent comes from the header of the corrupt batch or, if
+ * that is lost, from the copy in the next batch's header. If both are lost, this node's promises are unknown and it
+ * stops.
  *
- * <p>The last segment is read past the page cache, which after a force that failed may show what is not on the disk. What no
- * mark covers, one batch at most, is copied to a new segment before it is relied on. And a last segment that is damaged is left at
- * once, since only segments that were left can be trimmed; so is one that has a key of an earlier life ({@link Keyring}).
+ * <p>The last segment is read with direct I/O, because after a failed fsync the page cache may show data that is not on
+ * disk. Data that no mark covers, at most one batch, is copied to a new segment before it is relied on. A corrupt last
+ * segment is sealed immediately, because only sealed segments can be trimmed. So is a segment that has a key from an
+ * earlier run ({@link Keyring}).
  */
 final class JournalRecovery {
     private static final Logger LOG = LoggerFactory.getLogger(JournalRecovery.class);
@@ -37,12 +40,12 @@ final class JournalRecovery {
     private final ContentCipher cipher;
 
     private int crc; // of the last record
-    private long batch; // its number
+    private long batch; // the number of the last batch
     private final GroupMarks marks = new GroupMarks(); // of the last batch
-    private long mark; // the highest seen, a journal position
+    private long mark; // the highest sync mark seen, a journal position
     private boolean pastCache = true;
-    private boolean damaged; // something in the segment being read is lost
-    private @Nullable SegmentHeader next; // of the segment behind the one being read
+    private boolean damaged; // whether the segment being read is corrupt
+    private @Nullable SegmentHeader next; // of the segment after the one being read
 
     JournalRecovery(StorageDirectory directory, SlotIndex index, RecordVisitor visitor) {
         this.disk = directory.disk();
@@ -54,12 +57,12 @@ final class JournalRecovery {
         this.mark = directory.manifest().durable();
     }
 
-    /** {@return whether the end was read past the page cache} */
+    /** {@return whether the end of the journal was read with direct I/O} */
     boolean readPastCache() {
         return pastCache;
     }
 
-    /** Reads everything. What was visited is durable when this returns. */
+    /** Replays the entire journal. All visited records are durable when this method returns. */
     Journal.End run() throws IOException {
         List<Segment> segments = segments();
         int last = segments.size() - 1;
@@ -69,7 +72,7 @@ final class JournalRecovery {
         return replayLast(segments.get(last));
     }
 
-    /** Opens all segments and checks that they are ours, whole, and follow each other. */
+    /** Opens all segments and checks that they belong to this storage, are complete and are consecutive. */
     private List<Segment> segments() throws IOException {
         List<Segment> segments = new ArrayList<>();
         Segment before = null;
@@ -114,26 +117,29 @@ final class JournalRecovery {
         }
     }
 
-    /** It had its size, durably, before the manifest named it, and is cut off behind its records only: this is no torn tail. */
+    /**
+     * A short file is corruption, not a torn tail: its size was durable before the manifest listed it, and it is only
+     * ever truncated after its last record.
+     */
     private void checkSize(Segment segment, long size, long least) throws IOException {
         if (size < least) {
             throw Failures.damaged(disk.describe(segment.name), size, "the file ends here", null);
         }
     }
 
-    /** The first one follows what was trimmed, or nothing. */
+    /** Checks the link to the previous segment. The first segment follows the trimmed prefix, if there is one. */
     private boolean follows(@Nullable Segment before, SegmentHeader header) {
         if (before != null) {
             return header.previousSegment() == before.header.segment()
                     && header.logicalStart() == before.position(header.previousEnd());
         }
         boolean first =
-                header.previousSegment() == 0 || header.previousEnd() == SegmentHeader.BYTES; // behind no record
+                header.previousSegment() == 0 || header.previousEnd() == SegmentHeader.BYTES; // no record precedes it
         long start = directory.manifest().start();
         return header.logicalStart() == start && (start > 0 ? header.previousSegment() != 0 : first);
     }
 
-    /** What the next segment says of one was durable: whatever is wrong in it is damage. */
+    /** Replays a sealed segment. Its successor's header proves that it was durable, so any error is corruption. */
     private void replaySealed(Segment segment, SegmentHeader following) throws IOException {
         next = following;
         try (DiskFile file = disk.open(segment.name, false)) {
@@ -183,7 +189,10 @@ final class JournalRecovery {
         return new SegmentScan(disk, segment, file, chain);
     }
 
-    /** Tells whether what begins here is below a mark. Mostly the next batch has one; if not, all that is behind is searched. */
+    /**
+     * Returns whether an offset is below a sync mark. The next batch usually has the mark; otherwise the rest of the
+     * segment is searched.
+     */
     private boolean isMarked(Segment segment, SegmentScan scan, long at, long limit) throws IOException {
         long position = segment.position(at);
         if (position < mark) {
@@ -198,7 +207,11 @@ final class JournalRecovery {
         return position < mark;
     }
 
-    /** Goes to the header of the batch that must be next. {@return whether it is here} */
+    /**
+     * Moves to the header of the batch that must come next.
+     *
+     * @return whether that header is at the given offset
+     */
     private boolean isNext(SegmentScan scan, long start, long limit, long number, int previousCrc) throws IOException {
         return scan.moveToHeader(start, limit)
                 && scan.previousCrc() == previousCrc
@@ -206,7 +219,11 @@ final class JournalRecovery {
                 && scan.batchBytes() <= limit - start;
     }
 
-    /** Visits a batch that was durable, or what is left of it. {@return where the next one begins} */
+    /**
+     * Visits a batch that was durable, or its intact part.
+     *
+     * @return the offset of the next batch
+     */
     private long replayBatch(SegmentScan scan, long start, long limit) throws IOException {
         if (!isNext(scan, start, limit, batch + 1, crc)) {
             return passLostHeader(scan, start, limit);
@@ -232,7 +249,7 @@ final class JournalRecovery {
         return end;
     }
 
-    /** A later life than this one was found when the directory was opened, if it could be seen: else it is found here. */
+    /** Detects a batch from a later run, in case it was not visible when the directory was opened. */
     private void checkLife(SegmentScan scan) throws StorageException {
         if (scan.bootCount() >= directory.manifest().bootCount()) {
             throw Failures.damaged(
@@ -242,7 +259,7 @@ final class JournalRecovery {
         }
     }
 
-    /** The next batch header repeats what this one said; if it is not the very next one, nothing does. */
+    /** Skips a batch whose header is lost. Only the header of the immediately following batch repeats its marks. */
     private long passLostHeader(SegmentScan scan, long start, long limit) throws IOException {
         long end = scan.nextBatchHeader(start + 8, limit);
         if (end >= 0 && scan.batch() == batch + 2) {
@@ -272,7 +289,7 @@ final class JournalRecovery {
         }
     }
 
-    /** Reports that the rest of a batch is lost, and goes on behind it: the chain begins anew with what comes there. */
+    /** Reports the rest of a batch as lost and continues after it, restarting the CRC chain from the next header. */
     private void pass(SegmentScan scan, long from, long end, long limit) throws IOException {
         Damage damage = new Damage(scan.path(), from);
         damage.tell(visitor, marks);
@@ -292,7 +309,7 @@ final class JournalRecovery {
         }
     }
 
-    /** Nothing below is covered by a mark from here on: whole batches are kept, the rest is cut. */
+    /** Handles the tail that no mark covers: keeps complete batches and truncates the rest. */
     private Journal.End endAt(Segment segment, SegmentScan scan, long from, long limit) throws IOException {
         long end = from;
         boolean records = false;
@@ -304,7 +321,7 @@ final class JournalRecovery {
             end += scan.batchBytes();
         }
         long dataEnd = scan.endOfData(end);
-        scan.mustHaveRead(from); // what cannot be read is no write that was not finished
+        scan.mustHaveRead(from); // A read error must not be mistaken for a torn write.
         if (segment.header.usedBefore()) {
             LOG.info(
                     "{}: ends at {}; what is behind is of an earlier use, or a write that was not finished",
@@ -319,13 +336,13 @@ final class JournalRecovery {
             for (long at = from; at < end; ) {
                 at = replayBatch(scan, at, end);
             }
-            force(segment); // the position that is said from now on must not fall
+            force(segment); // The position reported from now on must never decrease.
             return new Journal.End(segment, (int) end, crc, batch, marks, mark, false);
         }
         return moved(segment, scan, from, end);
     }
 
-    /** Checks a batch and goes to its last record. */
+    /** Verifies a batch and moves to its last record. */
     private boolean isWhole(SegmentScan scan, long start, long limit, long number, int previousCrc) throws IOException {
         if (!isNext(scan, start, limit, number, previousCrc)) {
             return false;
@@ -341,7 +358,7 @@ final class JournalRecovery {
         return true;
     }
 
-    /** Tells whether the page cache, too, shows nothing behind the end: no write has failed there. */
+    /** Returns whether the page cache also shows no data after the end, which means that no write failed there. */
     private boolean isUnused(Segment segment, long end, long limit) throws IOException {
         try (DiskFile cached = disk.open(segment.name, false)) {
             return end >= limit || new SegmentScan(disk, segment, cached, chain).isZero(end);
@@ -354,7 +371,7 @@ final class JournalRecovery {
         }
     }
 
-    /** Copies what no mark covers, and visits it. */
+    /** Copies the data that no mark covers to a new segment, and visits it. */
     private Journal.End moved(Segment old, SegmentScan scan, long from, long end) throws IOException {
         TailCopy tail = new TailCopy(directory, chain);
         Segment segment = tail.copy(scan, old, from, end, crc, batch + 1);

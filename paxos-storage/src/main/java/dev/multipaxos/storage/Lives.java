@@ -6,8 +6,8 @@ import java.io.IOException;
 import java.util.List;
 
 /**
- * Finds the last life that the journal knows of. Every batch says in which life it was written, and every life begins with one:
- * so an older copy of the manifest cannot make the boot count fall.
+ * Finds the highest boot count in the journal. Every batch records the boot count of the run that wrote it, and every
+ * run starts with a batch, so a stale copy of the manifest cannot lower the boot count.
  */
 final class Lives {
     private static final long NO_BATCH = -1;
@@ -23,11 +23,11 @@ final class Lives {
     }
 
     /**
-     * Looks at the batch headers from the end on, until there is one; what is between them, and whether it is in order, is found
-     * out by {@link JournalRecovery}.
+     * Scans the batch headers, starting with the last segment, until a segment has one. {@link JournalRecovery}
+     * verifies the records between the headers.
      *
      * @param segments the ids of the segments, in order
-     * @return the boot count of the last life, 0 if it is not known
+     * @return the boot count of the last run; 0 if it is unknown
      */
     long last(List<Long> segments) throws IOException {
         for (int i = segments.size() - 1; i >= 0; i--) {
@@ -44,7 +44,7 @@ final class Lives {
         try (DiskFile file = disk.open(name, false)) {
             SegmentHeader header = SegmentHeader.read(file, disk.describe(name));
             if (header == null || !header.belongsTo(owner, id)) {
-                return 0; // the start will not come far
+                return 0; // Recovery will fail on this segment.
             }
             SegmentScan scan = new SegmentScan(disk, new Segment(header), file, chain);
             long count = NO_BATCH;

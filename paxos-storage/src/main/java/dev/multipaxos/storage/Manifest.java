@@ -14,15 +14,16 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * What is in the directory; replaced as a whole in {@code MANIFEST}. Format 1 ended behind the segments.
+ * The list of the directory's contents, stored in {@code MANIFEST} and always replaced as a unit. Format 1 ends after
+ * the segments.
  *
- * @param sequence counts the replacements
- * @param storageId the storage
- * @param bootCount how often it was opened
- * @param durable a journal position below which everything was durable when this was written
+ * @param sequence incremented with each replacement
+ * @param storageId the storage id
+ * @param bootCount how many times the storage has been opened
+ * @param durable a journal position below which everything was durable when the manifest was written
  * @param segments the ids of the segments, in order
- * @param start the journal position at which the first of them begins; what was before is trimmed
- * @param trims how far each group was trimmed, those that were
+ * @param start the journal position at which the first segment starts; everything before it is trimmed
+ * @param trims the trim point of each group that has been trimmed
  */
 record Manifest(
         long sequence,
@@ -41,7 +42,7 @@ record Manifest(
         trims = Collections.unmodifiableSortedMap(new TreeMap<>(trims));
     }
 
-    /** {@return what a new directory holds, which was never opened} */
+    /** {@return the manifest of a new directory that has never been opened} */
     static Manifest first(long storageId, long segment) {
         return new Manifest(1, storageId, 0, 0, List.of(segment), 0, new TreeMap<>());
     }
@@ -92,9 +93,9 @@ record Manifest(
     }
 
     /**
-     * Reads what {@link #encode} wrote.
+     * Decodes the format of {@link #encode}.
      *
-     * @throws StorageException if it cannot be that, though its checksum is right
+     * @throws StorageException if the content is malformed despite a valid checksum
      */
     static Manifest decode(CopiedFile.Content content) throws StorageException {
         try {

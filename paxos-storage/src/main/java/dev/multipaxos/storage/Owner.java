@@ -10,15 +10,15 @@ import java.security.NoSuchAlgorithmException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Whose directory it is; written when it is formatted, to {@code IDENTITY}, and again if the cluster is founded anew
- * before this storage has voted, or if whoever opens it must know more than before.
+ * The identity of a directory, stored in {@code IDENTITY}. It is written when the directory is formatted. It is
+ * rewritten if the cluster is bootstrapped again before this storage has voted, or if the requirements for opening the
+ * storage increase.
  *
- * @param node the node
- * @param storageId drawn at random, not 0
- * @param formattedWith what the cluster was to be founded with when the directory was formatted; the chain of the
- *     journal begins with it
- * @param foundedAnew what it was founded with after all; null if that was never changed
- * @param required what whoever opens it must be able to read, opaque; empty if nothing special
+ * @param node the node id
+ * @param storageId a random number, not 0
+ * @param formattedWith the bootstrap configuration at the time of formatting, which seeds the journal's CRC chain
+ * @param foundedAnew the bootstrap configuration that replaced it; null if it never changed
+ * @param required the opaque requirements for opening the storage; empty if there are none
  */
 record Owner(
         int node,
@@ -37,7 +37,7 @@ record Owner(
         this(node, storageId, formattedWith, null, Bytes.EMPTY);
     }
 
-    /** {@return what the cluster was founded with} */
+    /** {@return the effective bootstrap configuration} */
     Bytes foundingRecord() {
         return foundedAnew == null ? formattedWith : foundedAnew;
     }
@@ -50,10 +50,7 @@ record Owner(
         return foundedAnew == null ? FORMAT_AS_FORMATTED : FORMAT_FOUNDED_ANEW;
     }
 
-    /**
-     * {@return what stands for the cluster in the files: the first eight bytes of the SHA-256 of what it was formatted
-     * with}
-     */
+    /** {@return the cluster id used in the files: the first eight bytes of the SHA-256 of {@code formattedWith}} */
     long cluster() {
         return cluster(formattedWith);
     }
@@ -90,9 +87,9 @@ record Owner(
     }
 
     /**
-     * Reads what {@link #encode} wrote.
+     * Decodes the format of {@link #encode}.
      *
-     * @throws StorageException if it cannot be that, though its checksum is right
+     * @throws StorageException if the content is malformed despite a valid checksum
      */
     static Owner decode(CopiedFile.Content content) throws StorageException {
         try {
@@ -119,7 +116,7 @@ record Owner(
     private static Bytes get(ByteBuffer payload) {
         int length = payload.getInt();
         if (length < 0 || length > payload.remaining()) {
-            throw new BufferUnderflowException(); // before so much is allocated
+            throw new BufferUnderflowException(); // checked before allocating
         }
         byte[] part = new byte[length];
         payload.get(part);

@@ -1,14 +1,14 @@
 package dev.multipaxos.storage;
 
 /**
- * Where the fields of a record are, in bytes from its start; little-endian, 8-byte aligned.
+ * The byte offsets of a record's fields. Records are little-endian and 8-byte aligned.
  *
  * <pre>
  *  0 length u32   4 type u8   5 format u8   6 flags u16   8 batch u64   16 group u32   20 body length u32
  *    appended:      24 first slot u64   32 last slot u64   40 body …, if it is encrypted 16 bytes more than its length
  *    batch header:  24 synced up to u64   32 batch bytes u64   40 records u32   44 previous CRC u32
  *                   48 groups u32   52 groups of the batch before u32   56 marks, 32 bytes for each group …
- *                   then the boot count u32, 0 if it was written before this was known
+ *                   then the boot count u32, 0 if an earlier version wrote the header
  *  padding to 4 bytes below the next multiple of 8, then the CRC u32
  * </pre>
  */
@@ -37,13 +37,16 @@ final class RecordLayout {
     static final int MARKS = 56;
     static final int MARK_BYTES = 32;
 
-    /** Where the boot count is in a batch header, counted back from its end. */
+    /** The offset of the boot count in a batch header, counted back from its end. */
     static final int BOOT_COUNT_FROM_END = 8;
 
     static final int CRC_BYTES = 4;
     static final int LENGTH_MIN = 48;
 
-    /** The flag of a record that the journal wrote for itself; its type is then one of those below, else the kind appended. */
+    /**
+     * Flags the journal's internal records, whose type is one of those below. For other records the type is the
+     * appended kind.
+     */
     static final short OWN = 1;
 
     /** The first record of a batch. */
@@ -51,7 +54,7 @@ final class RecordLayout {
 
     private RecordLayout() {}
 
-    /** Refuses what no record can be, before anything is written. */
+    /** Validates a record's fields before anything is written. */
     static void check(int group, int kind, long slotFrom, long slotTo, long bytes) {
         if (group <= 0
                 || kind < 1
@@ -68,17 +71,17 @@ final class RecordLayout {
         }
     }
 
-    /** {@return the bytes of a record with such a body, as that is in the file; 2⁶² or less so that nothing overflows} */
+    /** {@return the on-disk size of a record with this body size, which must be at most 2⁶² to avoid overflow} */
     static long length(long bodyBytes) {
         return align(BODY + bodyBytes + CRC_BYTES);
     }
 
-    /** {@return the bytes of a batch header with so many marks} */
+    /** {@return the size of a batch header with the given number of marks} */
     static long headerLength(long marks) {
         return align(MARKS + MARK_BYTES * marks + CRC_BYTES);
     }
 
-    /** Tells whether a length can be one, before anything is allocated for it. */
+    /** Returns whether a record length is plausible. Called before allocating memory for the record. */
     static boolean isPossible(int length, long remaining) {
         return length >= LENGTH_MIN && (length & 7) == 0 && length <= remaining;
     }

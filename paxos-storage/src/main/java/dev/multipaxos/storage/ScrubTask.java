@@ -3,17 +3,17 @@ package dev.multipaxos.storage;
 import java.io.Closeable;
 import java.io.IOException;
 
-/** One file to be read again from its beginning to its end. */
+/** Verifies one file from start to end. */
 interface ScrubTask extends Closeable {
     /**
      * Verifies the next piece.
      *
-     * @return how many bytes were looked at; 0 if there are no more, or if what is wrong with the file was reported
-     * @throws IOException if the file is gone or cannot be opened, which is no damage
+     * @return the number of bytes checked; 0 at the end of the file, or after corruption has been reported
+     * @throws IOException if the file was deleted or cannot be opened, which does not count as corruption
      */
     long step() throws IOException;
 
-    /** Lets the file go. */
+    /** Releases the file. */
     @Override
     void close() throws IOException;
 }

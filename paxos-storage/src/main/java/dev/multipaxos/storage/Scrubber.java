@@ -16,36 +16,38 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reads again, now and then and slowly, what lies on the disk and nobody reads: segments that were left, and snapshots. Bits rot
- * there unseen until the day on which they are needed, perhaps the day on which the other copies are lost. What is found early is
- * repaired from the others.
+ * Periodically rereads cold data at a limited rate: sealed segments and snapshots. Bit rot there would otherwise go
+ * unnoticed until the data is needed, possibly after the other replicas are lost. Corruption that is found early is
+ * repaired from the other replicas.
  *
- * <p>The segment being written is never touched, nor is anything changed. A file that is deleted meanwhile is no damage.
+ * <p>The scrubber never reads the active segment and modifies nothing. A file that is deleted concurrently does not
+ * count as corrupt.
  *
- * <p><b>Threads.</b> {@link #step} is called by one thread at a time: by {@code paxos-storage-scrub} once {@link #start} was
- * called, else by whoever simulates it. {@link #close} by any; it waits for the step that is going on, not for a pause.
+ * <p><b>Threads.</b> {@link #step} is called by one thread at a time: by {@code paxos-storage-scrub} after {@link
+ * #start}, or otherwise by a simulation. Any thread may call {@link #close}, which waits for the current step but not
+ * for a pause.
  */
 final class Scrubber implements Closeable {
     private static final Logger LOG = LoggerFactory.getLogger(Scrubber.class);
 
-    /** How much is read between two pauses, 256 KiB; a larger record is read as a whole. */
+    /** The amount read between two pauses, 256 KiB. A larger record is read in one step. */
     static final int STEP_BYTES = 256 * 1024;
 
     /**
-     * How often everything is read, and how fast.
+     * The frequency and rate of scrubbing.
      *
-     * @param bytesPerSecond at most so many; 0: never
-     * @param interval the time from the end of a round, or from the start, to the next round
+     * @param bytesPerSecond the maximum read rate; 0 disables scrubbing
+     * @param interval the time from startup, or from the end of a round, to the next round
      */
     record Schedule(long bytesPerSecond, Duration interval) {
         static final Schedule NEVER = new Schedule(0, Duration.ofDays(1));
         static final Schedule DAILY = new Schedule(4 * 1024 * 1024, Duration.ofDays(1));
     }
 
-    /** Lets time pass. */
+    /** Waits between steps. */
     @FunctionalInterface
     interface Pace {
-        /** {@return false, perhaps early, if there is no reason to go on} */
+        /** {@return false, possibly early, if scrubbing should stop} */
         boolean pause(long nanos);
     }
 
@@ -54,7 +56,7 @@ final class Scrubber implements Closeable {
     private final FileSnapshots snapshots;
     private final Chain chain;
     private final @Nullable DamageListener listener;
-    private final Deque<ScrubTask> round = new ArrayDeque<>(); // what is left of it
+    private final Deque<ScrubTask> round = new ArrayDeque<>(); // the remaining tasks of the current round
     private @Nullable BackgroundThread thread;
     private boolean closing; // guarded by this
 
@@ -66,7 +68,7 @@ final class Scrubber implements Closeable {
         this.listener = listener;
     }
 
-    /** Goes to work in the background, unless it is never to. */
+    /** Starts the background thread, unless the schedule disables scrubbing. */
     void start(Schedule schedule) {
         if (schedule.bytesPerSecond() == 0) {
             return;
@@ -76,7 +78,7 @@ final class Scrubber implements Closeable {
         started.execute(() -> run(schedule, this::pause));
     }
 
-    /** Goes on until there is no reason to. It begins with a pause: the start of the storage has read everything just now. */
+    /** Scrubs until stopped. It starts with a pause, because recovery has just read everything. */
     void run(Schedule schedule, Pace pace) {
         long interval = schedule.interval().toNanos();
         boolean goOn = pace.pause(interval);
@@ -94,12 +96,16 @@ final class Scrubber implements Closeable {
                 TimeUnit.NANOSECONDS.timedWait(this, left);
             }
         } catch (InterruptedException e) {
-            return false; // nobody interrupts it but who wants it to end
+            return false; // An interrupt is a request to stop.
         }
         return !closing;
     }
 
-    /** Verifies the next piece. {@return how many bytes were looked at; 0: a round is over, and the next step begins another} */
+    /**
+     * Verifies the next piece.
+     *
+     * @return the number of bytes checked; 0 if the round is over, in which case the next step starts a new one
+     */
     long step() {
         if (round.isEmpty()) {
             plan();
@@ -138,7 +144,7 @@ final class Scrubber implements Closeable {
         List<Segment> segments = index.segments();
         int at = segments.indexOf(segment);
         if (at < 0) {
-            return; // trimmed meanwhile: nobody will ask for it
+            return; // The segment has been trimmed and is no longer needed.
         }
         long upTo = segments.get(at + 1).header.logicalStart();
         LOG.warn(

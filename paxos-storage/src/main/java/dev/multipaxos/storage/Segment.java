@@ -13,8 +13,8 @@ final class Segment {
     final String name;
 
     /**
-     * Whether all records in it were written by this process. Where another one has written, a force may have failed: then the page cache shows
-     * what the disk does not have, and takes it for written.
+     * Whether this process wrote all records in the segment. In another process an fsync may have failed, leaving pages
+     * in the cache that are marked clean but are not on disk.
      */
     final boolean begunHere;
 
@@ -28,7 +28,7 @@ final class Segment {
         this.begunHere = begunHere;
     }
 
-    /** {@return a segment that is empty yet} */
+    /** {@return a new, empty segment} */
     static Segment begin(SegmentHeader header) {
         return new Segment(header, true);
     }
@@ -41,7 +41,7 @@ final class Segment {
         return NAME.matcher(name).matches();
     }
 
-    /** {@return the journal position of a place in the file} */
+    /** {@return the journal position of a file offset} */
     long position(long offset) {
         return header.logicalStart() + offset - SegmentHeader.BYTES;
     }

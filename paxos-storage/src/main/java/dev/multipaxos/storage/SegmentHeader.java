@@ -10,20 +10,21 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The first two pages of a segment, each a copy of the header. The rest of a page is zero, unless records are encrypted: then the
- * page says how, and has a second CRC at its end. Versions that know no encryption read as far as the first one, and refuse the file.
+ * The header of a segment, stored twice: once in each of the first two pages. The rest of each page is zero unless
+ * records are encrypted, in which case the page holds the encryption parameters and ends with a second CRC. Versions
+ * without encryption support read up to the first CRC and reject the file.
  *
- * @param node the node
+ * @param node the node id
  * @param cluster the hash of the founding record
- * @param storageId the storage
+ * @param storageId the storage id
  * @param segment the random id of the segment
  * @param bytes the size of the file
  * @param logicalStart the journal position of the first record
- * @param previousSegment the id of the segment before, 0 if this is the first
- * @param previousEnd where the records of that one end, in its file
- * @param previousCrc the CRC of the last of them
+ * @param previousSegment the id of the previous segment; 0 if this is the first
+ * @param previousEnd the file offset at which the previous segment's records end
+ * @param previousCrc the CRC of the previous segment's last record
  * @param firstBatch the number of the first batch
- * @param usedBefore true if the file was another segment before: behind the last record are records of that one, not zeros
+ * @param usedBefore true if the file is recycled, so that stale records instead of zeros follow the last record
  * @param keys how the records are encrypted
  */
 record SegmentHeader(
@@ -40,26 +41,26 @@ record SegmentHeader(
         boolean usedBefore,
         SegmentKeys keys) {
 
-    /** The highest that is known: something is encrypted. What is not is written in format 1. */
+    /** The highest supported format, used for encrypted segments. Unencrypted segments use format 1. */
     static final int FORMAT = 2;
 
     private static final int FORMAT_PLAIN = 1;
     static final int COPY_BYTES = 4096;
 
-    /** Where the records begin. */
+    /** The offset of the first record. */
     static final int BYTES = 2 * COPY_BYTES;
 
     private static final long MAGIC = 0x314D47455358504DL; // "MPXSEGM1" in the file
     private static final int CRC_AT = 80;
     private static final int KEYS_AT = 84;
-    private static final int PAGE_CRC_AT = COPY_BYTES - 4; // where there are keys
+    private static final int PAGE_CRC_AT = COPY_BYTES - 4; // only in encrypted segments
 
-    /** {@return the size of a file that holds so much: whole pages} */
+    /** {@return the size rounded up to whole pages} */
     static int roundUp(long bytes) {
         return Math.toIntExact((bytes + COPY_BYTES - 1) / COPY_BYTES * COPY_BYTES);
     }
 
-    /** {@return what a file has that was a segment, and will be this one} */
+    /** {@return the placeholder header of a recycled file that is waiting to become this segment} */
     static SegmentHeader waiting(Owner owner, long segment, int bytes) {
         long never = Long.MAX_VALUE;
         return new SegmentHeader(
@@ -98,8 +99,9 @@ record SegmentHeader(
     }
 
     /**
-     * Makes the header of a file that is empty, or waits, durable. A crash leaves what was there, or this: a plain header lies in one
-     * sector, which a disk writes as a whole; of a larger one a copy must be durable before the other is touched.
+     * Writes and fsyncs the header of an empty or recycled file. A crash leaves either the old or the new header. An
+     * unencrypted header fits in one sector, which a disk writes atomically. For a larger header, one copy must be
+     * durable before the other is written.
      */
     void write(DiskFile file) throws IOException {
         ByteBuffer pages = encode();
@@ -115,8 +117,8 @@ record SegmentHeader(
     /**
      * Reads the header of a segment.
      *
-     * @return the header, or null if neither copy is one
-     * @throws StorageException if it is of an unknown version
+     * @return the header, or null if neither copy is valid
+     * @throws StorageException if the header has an unknown version
      */
     static @Nullable SegmentHeader read(DiskFile file, String path) throws IOException {
         Window window = Window.overUnreadable(file);
@@ -142,12 +144,12 @@ record SegmentHeader(
         }
     }
 
-    /** {@return whether the segment is the one that has this id here} */
+    /** {@return whether this header belongs to the given storage and segment id} */
     boolean belongsTo(Owner owner, long id) {
         return segment == id && storageId == owner.storageId() && node == owner.node() && cluster == owner.cluster();
     }
 
-    /** {@return where the first copy is that is not what was written, or -1} */
+    /** {@return the offset of the first corrupt copy, or -1} */
     static int damagedCopy(DiskFile file) throws IOException {
         Window window = new Window(file, BYTES);
         if (!window.holds(0, BYTES) || !isWhole(window.buffer(), 0)) {

@@ -11,8 +11,8 @@ import java.nio.ByteOrder;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Looks at one segment, record by record. {@link #moveTo} brings a record into memory and checks it; the other methods then
- * tell what it is. Not for several threads.
+ * A cursor over the records of one segment. {@link #moveTo} loads and verifies a record, and the other methods then
+ * return its fields. Not thread-safe.
  */
 final class SegmentScan {
     private final Segment segment;
@@ -20,7 +20,7 @@ final class SegmentScan {
     private final Chain chain;
     private final Window window;
 
-    // the record in memory
+    // The current record.
     private long offset;
     private ByteBuffer buffer = ByteBuffer.allocate(0);
     private int at;
@@ -34,15 +34,15 @@ final class SegmentScan {
     }
 
     /**
-     * Lets through what the operating system said when it could not read something; to the other methods that looks like zeros.
+     * Rethrows an earlier read error. The other methods treat unreadable data as zeros.
      *
-     * @param from only what is behind this place counts
+     * @param from only errors after this offset count
      */
     void mustHaveRead(long from) throws IOException {
         window.mustHaveRead(from);
     }
 
-    /** Says that only records that end before this place will be looked at. */
+    /** Declares that only records ending before this offset will be read. */
     void endsAt(long place) {
         window.endsAt(place);
     }
@@ -52,13 +52,13 @@ final class SegmentScan {
     }
 
     /**
-     * Goes to a record.
+     * Moves to a record.
      *
-     * @param place its place in the file
-     * @param limit where the records end at the latest
-     * @param previousCrc the CRC of the record before; a batch header is checked without it
-     * @return whether it is what was written there
-     * @throws StorageException if it is, but of an unknown format
+     * @param place its offset in the file
+     * @param limit the upper bound for the end of the records
+     * @param previousCrc the CRC of the preceding record; ignored for a batch header
+     * @return whether the record is intact
+     * @throws StorageException if the record is intact but has an unknown format
      */
     boolean moveTo(long place, long limit, int previousCrc) throws IOException {
         if (limit - place < RecordLayout.LENGTH_MIN || !window.holds(place, RecordLayout.LENGTH_MIN)) {
@@ -85,7 +85,7 @@ final class SegmentScan {
         return true;
     }
 
-    /** {@return where the next record is} */
+    /** {@return the offset of the next record} */
     long next() {
         return offset + length;
     }
@@ -106,7 +106,7 @@ final class SegmentScan {
         return (buffer.getShort(at + RecordLayout.FLAGS) & RecordLayout.OWN) != 0;
     }
 
-    // of a batch header
+    // Fields of a batch header.
 
     long batch() {
         return buffer.getLong(at + RecordLayout.BATCH);
@@ -132,7 +132,7 @@ final class SegmentScan {
         marks.read(buffer, at + RecordLayout.MARKS, buffer.getInt(at + RecordLayout.GROUPS));
     }
 
-    /** Tells what a batch header says that each of its groups had promised. */
+    /** Reports the promised ballot of each group in the batch header. */
     void forEachPromise(PromiseConsumer consumer) {
         for (int i = 0; i < buffer.getInt(at + RecordLayout.GROUPS); i++) {
             int mark = at + RecordLayout.MARKS + i * RecordLayout.MARK_BYTES;
@@ -140,30 +140,34 @@ final class SegmentScan {
         }
     }
 
-    /** Is told of promised ballots. */
+    /** Receives promised ballots. */
     interface PromiseConsumer {
         void promised(int group, long round, int node);
     }
 
-    /** Reads what the header repeats of the batch before. */
+    /** Reads the header's copy of the previous batch's marks. */
     void readPreviousMarks(GroupMarks marks) {
         int own = buffer.getInt(at + RecordLayout.GROUPS) * RecordLayout.MARK_BYTES;
         marks.read(buffer, at + RecordLayout.MARKS + own, buffer.getInt(at + RecordLayout.PREVIOUS_GROUPS));
     }
 
-    /** Goes to a batch header. {@return whether there is one} */
+    /**
+     * Moves to a batch header.
+     *
+     * @return whether there is a valid one at the offset
+     */
     boolean moveToHeader(long place, long limit) throws IOException {
         return moveTo(place, limit, 0) && isBatchHeader();
     }
 
-    /** {@return a copy of the record, whatever it is} */
+    /** {@return a copy of the current record, of any type} */
     ByteBuffer record() {
         byte[] record = new byte[length];
         buffer.get(at, record);
         return ByteBuffer.wrap(record).order(ByteOrder.LITTLE_ENDIAN);
     }
 
-    // of a record that was appended
+    // Fields of an appended record.
 
     int group() {
         return buffer.getInt(at + RecordLayout.GROUP);
@@ -193,9 +197,9 @@ final class SegmentScan {
     }
 
     /**
-     * {@return a copy of the body as it was appended; null if somebody without the key has changed the record, and its CRC, too}
+     * {@return a copy of the plaintext body; null if the record has a valid CRC but fails authentication}
      *
-     * @throws StorageException if the key is not there
+     * @throws StorageException if the key is not available
      */
     @Nullable
     Bytes body(ContentCipher cipher) throws StorageException {
@@ -218,7 +222,10 @@ final class SegmentScan {
         index.add((int) offset, length, previousCrc, buffer, at);
     }
 
-    /** Hands a record over. What the visitor cannot read was damaged before it came here, or is of another version. */
+    /**
+     * Passes the record to a visitor. A record that the visitor cannot decode was corrupt before it was appended, or
+     * comes from another version.
+     */
     void visit(RecordVisitor visitor, Bytes body) throws StorageException {
         try {
             visitor.record(group(), kind(), slotFrom(), slotTo(), body);
@@ -230,11 +237,11 @@ final class SegmentScan {
     }
 
     /**
-     * Looks for batch headers, whatever is between them.
+     * Scans for batch headers, ignoring the data between them.
      *
-     * @param from where to begin
-     * @param limit where the records end at the latest
-     * @return the highest mark in them, or 0
+     * @param from the offset at which to start
+     * @param limit the upper bound for the end of the records
+     * @return the highest sync mark in the headers, or 0
      */
     long highestMark(long from, long limit) throws IOException {
         long highest = 0;
@@ -245,11 +252,11 @@ final class SegmentScan {
     }
 
     /**
-     * Looks for a batch header, whatever is before it, and goes to it.
+     * Moves to the next valid batch header, ignoring the data before it.
      *
-     * @param from where to begin
-     * @param limit where the records end at the latest
-     * @return its place, or -1 if there is none
+     * @param from the offset at which to start
+     * @param limit the upper bound for the end of the records
+     * @return the header's offset, or -1 if there is none
      */
     long nextBatchHeader(long from, long limit) throws IOException {
         for (long place = from; limit - place >= RecordLayout.MARKS; place += 8) {
@@ -265,7 +272,9 @@ final class SegmentScan {
         return -1;
     }
 
-    /** Whatever clients have stored lies there, too: what cannot be a header is not worth its CRC. */
+    /**
+     * A cheap plausibility check. The scan also crosses arbitrary client data, which is not worth a CRC computation.
+     */
     private boolean looksLikeBatchHeader(long place) {
         ByteBuffer bytes = window.buffer();
         int index = window.index(place);
@@ -290,16 +299,16 @@ final class SegmentScan {
                 && mark <= segment.position(place);
     }
 
-    /** {@return whether nothing was written at a place, a multiple of 8} */
+    /** {@return whether nothing was written at an offset, which must be a multiple of 8} */
     boolean isZero(long place) throws IOException {
         return window.holds(place, 8) && window.buffer().getLong(window.index(place)) == 0;
     }
 
     /**
-     * Finds out how far something was written.
+     * Finds the end of the written data.
      *
-     * @param from a place, a multiple of 8
-     * @return the multiple of 8 behind the last byte that is not zero, or {@code from}
+     * @param from an offset that is a multiple of 8
+     * @return the multiple of 8 after the last non-zero byte, or {@code from}
      */
     long endOfData(long from) throws IOException {
         long end = from;
@@ -309,6 +318,6 @@ final class SegmentScan {
                 end = place + 8;
             }
         }
-        return window.holds(place, 1) ? place + 8 : end; // a file that was cut between
+        return window.holds(place, 1) ? place + 8 : end; // The file may be truncated at an unaligned offset.
     }
 }

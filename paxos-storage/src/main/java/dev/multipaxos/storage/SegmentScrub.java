@@ -7,12 +7,12 @@ import java.nio.channels.ClosedChannelException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Verifies a segment that has a successor: nothing of it changes any more, up to the end that the successor names. It is read past
- * the page cache where that can be done, so that the disk is asked, and what others need stays in memory.
+ * Verifies a sealed segment, which is immutable up to the end offset in its successor's header. It uses direct I/O
+ * where possible, so that it checks the disk itself and does not evict useful pages from the cache.
  */
 final class SegmentScrub implements ScrubTask {
 
-    /** Hears of damage. */
+    /** Receives reports of corruption. */
     @FunctionalInterface
     interface Report {
         void damaged(Segment segment, String path, long offset, String what);

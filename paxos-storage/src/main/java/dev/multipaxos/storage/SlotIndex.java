@@ -8,11 +8,11 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Where the durable records of a group's slots are, coarsely: for each block of about 64 KiB of the journal and each group in
- * it, the lowest and the highest slot; and what each segment holds of each group, so that trimming need not read it. Primitives
- * in arrays: a journal of a gigabyte costs about half a megabyte.
+ * A coarse index of the durable records of each group's slots. For each journal block of about 64 KiB and each group in
+ * it, the index stores the lowest and highest slot. It also summarizes each segment per group, so that trimming need
+ * not read segments. The data is held in primitive arrays: a journal of one gigabyte needs about half a megabyte.
  *
- * <p>The storage thread adds and drops, the reading thread looks up.
+ * <p>The storage thread adds and drops entries, and the reading thread looks them up.
  */
 final class SlotIndex {
     static final int BLOCK_BYTES = 64 * 1024;
@@ -21,7 +21,7 @@ final class SlotIndex {
     private int segmentsGone; // the number of the first segment
     private final Map<Integer, GroupIndex> groups = new HashMap<>();
 
-    // by block
+    // One entry per block.
     private int blocks;
     private int blocksGone; // the number of the first block
     private int[] segment = new int[64];
@@ -29,14 +29,14 @@ final class SlotIndex {
     private int[] end = new int[64];
     private int[] crcBefore = new int[64];
 
-    /** A part of a segment that begins and ends with a record; and which slots of the group may be in it. */
+    /** A part of a segment between record boundaries, and the range of the group's slots that it may contain. */
     record Block(Segment segment, int start, int end, int crcBefore, long slotFrom, long slotTo) {}
 
     /**
-     * What to read.
+     * The blocks to read.
      *
      * @param blocks the blocks, in journal order
-     * @param slotTo the last slot of which these are all blocks
+     * @param slotTo the last slot for which all blocks are included
      */
     record Selection(List<Block> blocks, long slotTo) {
 
@@ -55,7 +55,7 @@ final class SlotIndex {
         return List.copyOf(segments);
     }
 
-    /** Begins a segment: what is added from now on is in it. */
+    /** Starts a segment, to which subsequently added records belong. */
     synchronized void add(Segment next) {
         segments.add(next);
     }
@@ -71,7 +71,7 @@ final class SlotIndex {
         touch(buffer.getInt(at + RecordLayout.GROUP), offset + length, length, from, to);
     }
 
-    /** Adds what is lost behind what was added last: whoever looks for these slots must find that they are not there. */
+    /** Adds a corrupt region after the last added record, so that a read of its slots detects the loss. */
     synchronized void addDamaged(int offset, int offsetEnd, GroupMarks lost) {
         extend(offset, offsetEnd, 0);
         for (int i = 0; i < lost.count(); i++) {
@@ -106,13 +106,12 @@ final class SlotIndex {
     }
 
     /**
-     * Finds the blocks to read for some slots. A slot may be in several, far from each other: so slots are taken one by one,
-     * from the first, each with all its blocks, until the blocks hold enough.
+     * Finds the blocks to read for a slot range. A slot may occur in several distant blocks, so slots are selected in
+     * ascending order, each with all its blocks, until the blocks reach the size budget.
      *
-     * @param group the group
      * @param from the first slot
      * @param to the last slot
-     * @param maxBytes how much is enough; the blocks of the first slot are always taken
+     * @param maxBytes the size budget; the blocks of the first slot are always included
      * @return the blocks and the last slot that they hold
      */
     synchronized Selection find(int group, long from, long to, long maxBytes) {
@@ -151,11 +150,11 @@ final class SlotIndex {
     }
 
     /**
-     * Finds out how much is obsolete. The last segment, which is being written, never is.
+     * Counts the obsolete segments. The last segment, which is being written, is never obsolete.
      *
-     * @param points how far each group is
-     * @param below a journal position; what reaches beyond it stays
-     * @return how many segments, from the oldest on
+     * @param points the trim point of each group
+     * @param below a journal position; segments that extend beyond it are kept
+     * @return the number of obsolete segments, starting with the oldest
      */
     synchronized int obsolete(Map<Integer, TrimPoint> points, long below) {
         int needed = segmentsGone + segments.size() - 1;
@@ -170,12 +169,15 @@ final class SlotIndex {
         return count;
     }
 
-    /** {@return a segment, the oldest being 0} */
+    /** {@return a segment by index, where 0 is the oldest} */
     synchronized Segment segment(int number) {
         return segments.get(number);
     }
 
-    /** All that a group needs was appended again behind a journal position: it needs no segment that ends before. */
+    /**
+     * Records that all of a group's live data was appended again after a journal position, so the group needs no
+     * segment that ends before that position.
+     */
     synchronized void copied(int group, long position) {
         GroupIndex entries = groups.get(group);
         for (int i = 1; entries != null && position > 0 && i < segments.size(); i++) {
@@ -193,7 +195,7 @@ final class SlotIndex {
         return segments.contains(wanted);
     }
 
-    /** Forgets the oldest segments. {@return them} */
+    /** Removes the oldest segments from the index and returns them. */
     synchronized List<Segment> drop(int count) {
         List<Segment> oldest = segments.subList(0, count);
         List<Segment> dropped = List.copyOf(oldest);

@@ -7,7 +7,7 @@ import dev.multipaxos.storage.inspect.DirectoryVisitor;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 
-/** Checks every byte of a snapshot, and changes nothing. */
+/** Verifies every byte of a snapshot without modifying it. */
 final class SnapshotInspection {
     private final Disk disk;
     private final long cluster;

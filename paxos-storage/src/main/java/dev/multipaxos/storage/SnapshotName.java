@@ -5,24 +5,27 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the name of a snapshot's file says; its header says the same, but for the kind, which may change.
+ * The fields in a snapshot's file name. The file's header repeats them, except for the kind, which can change.
  *
- * @param group the group
- * @param slot the last slot whose effects are in it
- * @param id drawn at random, so that no file ever has the name, or the checksums, of another
- * @param kind what it is good for
+ * @param group the group id
+ * @param slot the last slot that the snapshot covers
+ * @param id a random number, so that no two files have the same name or checksums
+ * @param kind the verification state
  */
 record SnapshotName(int group, long slot, long id, Kind kind) {
 
-    /** What a snapshot is good for. Versions that know the first kind only pass over the others, without which the journal is whole. */
+    /**
+     * The verification state of a snapshot. Versions that know only the first kind ignore the others, which is safe
+     * because the journal is complete without them.
+     */
     enum Kind {
-        /** It stands for the journal up to its slot. */
+        /** The snapshot replaces the journal up to its slot. */
         COUNTS(""),
-        /** It does once a state machine has been set to it. */
+        /** The snapshot is unverified. It counts once a state machine has been restored from it. */
         ON_TRIAL(".trial"),
-        /** A state machine has left a part of it unread. */
+        /** A state machine left part of the snapshot unread. */
         DISMISSED(".dismissed"),
-        /** No state machine could be set to it. */
+        /** No state machine could be restored from the snapshot. */
         FAILED(".failed");
 
         private final String suffix;
@@ -36,7 +39,7 @@ record SnapshotName(int group, long slot, long id, Kind kind) {
     private static final Pattern NAME = Pattern.compile("snapshot-([0-9]{1,10})-([0-9]{1,19})-([0-9a-f]{16})"
             + Pattern.quote(SUFFIX) + "(|\\.trial|\\.dismissed|\\.failed)");
 
-    /** {@return what a name says, or null if it is not that of a snapshot} */
+    /** {@return the parsed name, or null if it is not a snapshot's name} */
     static @Nullable SnapshotName parse(String name) {
         Matcher parts = NAME.matcher(name);
         if (!parts.matches()) {
@@ -63,13 +66,13 @@ record SnapshotName(int group, long slot, long id, Kind kind) {
         throw new AssertionError(suffix);
     }
 
-    /** {@return whether a name is that of a snapshot that was not finished} */
+    /** {@return whether a name belongs to an incomplete snapshot} */
     static boolean isUnfinished(String name) {
         return name.endsWith(CopiedFile.TEMPORARY)
                 && parse(name.substring(0, name.length() - CopiedFile.TEMPORARY.length())) != null;
     }
 
-    /** {@return the name of the same file when it is of another kind} */
+    /** {@return the name of the same snapshot with another kind} */
     SnapshotName as(Kind other) {
         return new SnapshotName(group, slot, id, other);
     }
@@ -78,7 +81,7 @@ record SnapshotName(int group, long slot, long id, Kind kind) {
         return String.format("snapshot-%d-%d-%016x" + SUFFIX, group, slot, id) + kind.suffix;
     }
 
-    /** {@return its name while it is written, and when it is removed, which is the same for all kinds} */
+    /** {@return the temporary name used while the file is written or removed, which is the same for all kinds} */
     String unfinishedFile() {
         return as(Kind.COUNTS).file() + CopiedFile.TEMPORARY;
     }

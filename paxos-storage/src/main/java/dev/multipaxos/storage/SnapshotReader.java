@@ -9,7 +9,7 @@ import java.nio.ByteBuffer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Reads a snapshot chunk by chunk, and hands nothing over of a chunk whose CRC is wrong. */
+/** Reads a snapshot chunk by chunk, and returns no data from a chunk whose CRC is wrong. */
 final class SnapshotReader implements SnapshotStore.Reader {
     private static final Logger LOG = LoggerFactory.getLogger(SnapshotReader.class);
     private static final long NONE = -1;
@@ -20,8 +20,8 @@ final class SnapshotReader implements SnapshotStore.Reader {
     private final DiskFile file;
     private final SnapshotLayout layout;
     private final ByteBuffer chunk = SnapshotLayout.chunkBuffer();
-    private long inMemory = NONE; // the number of the chunk
-    private long inOrder; // so many chunks, from the first one on, were read
+    private long inMemory = NONE; // the number of the buffered chunk
+    private long inOrder; // the number of consecutive chunks read, starting with the first
 
     SnapshotReader(FileSnapshots store, FileSnapshots.Stored stored, SnapshotStore.Id id, DiskFile file) {
         this.store = store;
@@ -76,7 +76,7 @@ final class SnapshotReader implements SnapshotStore.Reader {
         tellIfProven();
     }
 
-    /** Looks once more at what is around the content. */
+    /** Verifies the metadata around the content again. */
     void check() throws StorageException {
         try {
             if (!layout.read(file, path()).equals(id)) {
@@ -86,7 +86,7 @@ final class SnapshotReader implements SnapshotStore.Reader {
             store.failed(stored, e, FileSnapshots.AROUND);
             throw e;
         }
-        tellIfProven(); // if it is empty
+        tellIfProven(); // An empty snapshot has no chunks left to verify.
     }
 
     private void tellIfProven() {

@@ -7,7 +7,7 @@ import java.io.IOException;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Verifies a snapshot while it is the latest; a newer one is not kept from replacing it for longer than a step. */
+/** Verifies a snapshot while it is the latest. Its replacement by a newer one is delayed by at most one step. */
 final class SnapshotScrub implements ScrubTask {
     private final SnapshotStore store;
     private final SnapshotStore.Id id;
@@ -36,11 +36,12 @@ final class SnapshotScrub implements ScrubTask {
             position += bytes;
             return bytes;
         } catch (StorageException e) {
-            boolean unread = e.code() == Code.IO_FAILED && e.getCause() instanceof IOException; // else it was closed
+            // Otherwise the store was closed.
+            boolean unread = e.code() == Code.IO_FAILED && e.getCause() instanceof IOException;
             if (e.code() != Code.DAMAGED && !unread) {
                 throw e;
             }
-            report.accept(id); // the store has logged what is wrong, and with which file
+            report.accept(id); // The store has already logged the error and the file.
             return 0;
         }
     }

@@ -34,6 +34,7 @@ public final class Caller {
 
     /**
      * Creates a caller.
+     *
      * @param clock a bounded clock, or null to use the hosts' clock
      * @param deadline how long an operation keeps retrying
      */

@@ -68,6 +68,7 @@ final class Commit {
 
     /**
      * Partitions the reads and writes by range.
+     *
      * @return a key whose range is unknown, or null if all are known
      */
     private @Nullable ByteString divide(List<Page> reads, Collection<Version> writes) {

@@ -9,6 +9,7 @@ import java.util.Optional;
 
 /**
  * The result of one read from one range.
+ *
  * @param keys the span that was read
  * @param versions the keys in the span that have values, in key order
  * @param timestamp the timestamp of the read; no new version can appear at or below it

@@ -63,6 +63,7 @@ public final class RangeClient {
 
     /**
      * Reads the newest versions that are final.
+     *
      * @param isPassed returns true for a held write that the read need not wait for
      */
     CompletableFuture<Page> newest(

@@ -33,6 +33,7 @@ public final class Settlement {
     /**
      * Queries the coordinator, and finishes the transaction in a range if the outcome is known. A coordinator is
      * removed only after all its commits have been finished in every range.
+     *
      * @param insists whether to use a command, which advances the coordinator's clock, instead of a query
      */
     public CompletableFuture<Void> resolve(int range, Holder holder, boolean insists) {

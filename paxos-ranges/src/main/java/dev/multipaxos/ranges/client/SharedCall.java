@@ -7,6 +7,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Coalesces concurrent calls into a single call in flight. Thread-safe.
+ *
  * @param <T> the result type
  */
 final class SharedCall<T> {

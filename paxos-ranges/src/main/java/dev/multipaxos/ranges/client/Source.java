@@ -8,6 +8,7 @@ public interface Source {
 
     /**
      * Reads the first keys of a span.
+     *
      * @param limit the approximate number of keys to return
      * @return a page that starts at the start of the span
      */

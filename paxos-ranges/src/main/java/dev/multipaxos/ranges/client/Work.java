@@ -118,6 +118,7 @@ public final class Work implements Source {
 
     /**
      * Buffers a write.
+     *
      * @param value the value, or null to delete the key
      * @param cache the cache in which to invalidate the key, or null
      */
@@ -152,6 +153,7 @@ public final class Work implements Source {
 
     /**
      * Commits the attempt.
+     *
      * @return true if it committed; false if it did not and the next attempt should start now
      */
     public CompletableFuture<Boolean> commit() {

@@ -47,6 +47,7 @@ public final class DirectoryMachine implements StateMachine<Request, Answer> {
 
     /**
      * Creates a directory with one range.
+     *
      * @param clock this host's clock, which clients query; no command depends on it
      */
     public DirectoryMachine(Supplier<Interval> clock) {

@@ -63,6 +63,7 @@ final class Holds {
 
     /**
      * Releases a transaction's keys.
+     *
      * @return the prepared transaction, or null if there was none
      */
     @Nullable

@@ -33,6 +33,7 @@ public final class RangeMachine implements StateMachine<Request, Answer> {
 
     /**
      * Creates an empty range.
+     *
      * @param name the name of its group
      * @param status returns the group's status on this host without blocking
      */

@@ -149,6 +149,7 @@ final class TransferSteps {
 
     /**
      * Applies the last chunk and takes ownership of the keys.
+     *
      * @param giversClock the source range's clock when the last chunk was read
      */
     static Answer.Builder open(RangeState state, Arrival last, long giversClock) {

@@ -92,6 +92,7 @@ final class Versions {
     /**
      * Removes versions that are invisible to reads at or above a timestamp, and newer ones while overwritten versions
      * exceed their size limit.
+     *
      * @param clock no version that is visible at this timestamp is removed
      * @param keepsDeletions true during a transfer, whose receiver would otherwise keep keys that were deleted
      *     meanwhile

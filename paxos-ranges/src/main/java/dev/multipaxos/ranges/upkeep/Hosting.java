@@ -13,6 +13,7 @@ public interface Hosting {
 
     /**
      * A range that this host leads.
+     *
      * @param range the range number
      * @param chosenUpTo the end of the chosen prefix of its log
      * @param isAwake whether the range was recently active

@@ -4,6 +4,7 @@ import java.time.Duration;
 
 /**
  * The thresholds for automatic splits and merges; {@code RangeServer.Builder} explains each value.
+ *
  * @param splitBytes the size above which a range splits
  * @param splitCallsPerSecond the request rate above which a range splits
  * @param splitAfter how long that rate must be sustained

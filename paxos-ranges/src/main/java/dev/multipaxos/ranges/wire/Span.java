@@ -7,6 +7,7 @@ import java.util.HexFormat;
 
 /**
  * The keys from {@code start}, inclusive, to {@code end}, exclusive. Keys are ordered by their unsigned bytes.
+ *
  * @param start the lowest key
  * @param end the lowest key above the span
  */
