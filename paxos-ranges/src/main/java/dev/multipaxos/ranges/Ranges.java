@@ -124,7 +124,7 @@ public final class Ranges implements AutoCloseable {
                 result = new Transaction(this, steps).run(work);
             } catch (PaxosException e) {
                 throw e;
-            // Other JVM languages also throw checked ones.
+                // Other JVM languages also throw checked ones.
             } catch (Exception | AssertionError | StackOverflowError e) {
                 if (fitsTogether(steps, e)) {
                     throw e;

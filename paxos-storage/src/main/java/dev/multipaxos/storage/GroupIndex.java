@@ -19,8 +19,7 @@ final class GroupIndex {
     private int segments;
     private int[] segment = new int[4];
     private long[] highestSlot = new long[4]; // 0 if it holds none
-    private long[] slotlessEnd =
-            new long[4]; // journal position of the end of the last record without slots, or 0
+    private long[] slotlessEnd = new long[4]; // journal position of the end of the last record without slots, or 0
 
     private int firstUncopied; // The content of earlier segments has been copied to later ones.
 
