@@ -124,8 +124,8 @@ public final class Ranges implements AutoCloseable {
                 result = new Transaction(this, steps).run(work);
             } catch (PaxosException e) {
                 throw e;
-                // Other JVM languages also throw checked ones.
             } catch (Exception | AssertionError | StackOverflowError e) {
+                // Other JVM languages may also throw checked exceptions.
                 if (fitsTogether(steps, e)) {
                     throw e;
                 }
