@@ -1,9 +1,9 @@
-/** For tests of an application that is replicated with Multipaxos, and the simulator that tests Multipaxos itself. */
+/** Test support for applications replicated with Multipaxos, and the simulator that tests Multipaxos itself. */
 module dev.multipaxos.testkit {
     requires transitive dev.multipaxos;
     requires dev.multipaxos.storage;
     requires static transitive org.jspecify;
-    requires static transitive org.junit.jupiter.api; // for those who extend the contracts or write a ClusterTest
+    requires static transitive org.junit.jupiter.api; // needed to extend a contract or write a ClusterTest
     requires static info.picocli;
     requires org.slf4j;
 

@@ -10,44 +10,47 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Knows how much room the disk has, and what that means: less than {@code warnBytes} is {@link Level#LOW}, less than {@code
- * stopBytes}, or a next segment that cannot be made, is {@link Level#FULL}. It stays full until the room is half-way back to
- * {@code warnBytes}: making one segment must not turn a cluster's leadership over and over. Thread-safe.
+ * Tracks the free space of the disk. Below {@code warnBytes} the level is {@link Level#LOW}. Below {@code stopBytes},
+ * or if the next segment cannot be created, it is {@link Level#FULL}. The disk stays full until free space is halfway
+ * back to {@code warnBytes}, so that creating one segment cannot cause repeated leader changes. Thread-safe.
  */
 final class SpaceGauge {
     private static final Logger LOG = LoggerFactory.getLogger(SpaceGauge.class);
 
-    /** On a large volume somebody is warned when there is room for fewer segments than so many. */
+    /** On a large volume, a warning is raised when fewer than this many segments fit. */
     private static final int WARN_SEGMENTS = 16;
 
-    /** On a large volume values are no longer taken when there is room for fewer segments than so many. */
+    /** On a large volume, values are rejected when fewer than this many segments fit. */
     private static final int STOP_SEGMENTS = 4;
 
-    /** On a smaller one both are this part of it at most, but the second is a segment at least, and the first half as much again. */
+    /**
+     * On a smaller volume, both watermarks are capped at the volume size divided by this number. The stop watermark is
+     * still at least one segment, and the warning watermark at least 1.5 times the stop watermark.
+     */
     private static final int VOLUME_PART = 5;
 
     /**
-     * The segment in use, the one before it until a snapshot stands for it, the next one, the reserve, one that must stay free, and
-     * one for snapshots and small files: with less no value could be taken for long.
+     * The minimum volume size in segments: the active one, the previous one until a snapshot covers it, the next one,
+     * the reserve, one that must stay free, and one for snapshots and small files. A smaller volume could not accept
+     * values for long.
      */
     private static final int VOLUME_SEGMENTS_MIN = 6;
 
     private final Disk disk;
     private final boolean told;
 
-    private long warnBytes; // guarded by this, like all below
+    private long warnBytes; // guarded by this, as are the fields below
     private long stopBytes;
     private int segmentBytes;
-    private boolean stuck; // the next segment could not be made
-    private boolean blind; // the file system does not tell
+    private boolean stuck; // the next segment could not be created
+    private boolean blind; // the file system does not report free space
     private volatile DiskSpace space = DiskSpace.PLENTY;
 
     /**
-     * Begins.
+     * Creates a gauge for a disk.
      *
-     * @param disk the disk
-     * @param warnBytes with less room the disk is low; 0: what suits the volume
-     * @param stopBytes with less room it is full; 0 as above
+     * @param warnBytes the free space below which the disk is low; 0 derives it from the volume size
+     * @param stopBytes the free space below which the disk is full; 0 derives it from the volume size
      */
     SpaceGauge(Disk disk, long warnBytes, long stopBytes) {
         this.disk = disk;
@@ -56,17 +59,17 @@ final class SpaceGauge {
         this.stopBytes = stopBytes;
     }
 
-    /** {@return what was found last} */
+    /** {@return the latest measurement} */
     DiskSpace space() {
         return space;
     }
 
     /**
-     * Says how large new segments are. Unless told otherwise the watermarks follow from that and from the size of the volume.
+     * Sets the size of new segments. Unless the watermarks were configured, they are derived from it and the volume
+     * size.
      *
-     * @param bytes the size
-     * @param used whether the directory holds a storage already, which is opened however small the volume is
-     * @throws IOException if the volume is too small for such segments
+     * @param used whether the directory already holds a storage, which is opened regardless of the volume size
+     * @throws IOException if the volume is too small for segments of this size
      */
     synchronized void setSegmentBytes(int bytes, boolean used) throws IOException {
         segmentBytes = bytes;
@@ -108,14 +111,16 @@ final class SpaceGauge {
     }
 
     /**
-     * {@return whether there is so little between the watermarks and the end of the room that another writer may use it up before that is
-     * noticed: then the next segment and the reserve must not be made late}
+     * Returns whether the watermarks leave so little space that another writer could use it up unnoticed. In that case
+     * the next segment and the reserve must not be created late.
      */
     synchronized boolean isSmallVolume() {
         return !told && stopBytes < (long) STOP_SEGMENTS * segmentBytes;
     }
 
-    /** Looks again. What cannot be found out changes nothing: then only a segment that cannot be made tells. */
+    /**
+     * Measures free space. On failure the last value is kept, and only a failed segment creation reveals a full disk.
+     */
     synchronized void measure() {
         long usable = space.usableBytes();
         try {
@@ -130,7 +135,7 @@ final class SpaceGauge {
         space = new DiskSpace(level, usable, reason(level, usable));
     }
 
-    /** The next segment could not be made, or could. */
+    /** Records whether the next segment could be created. */
     synchronized void segmentMade(boolean made) {
         stuck = !made;
         measure();

@@ -1,15 +1,15 @@
 package dev.multipaxos.storage;
 
 /**
- * How far a group's records are obsolete.
+ * The point up to which a group's records are obsolete.
  *
- * @param upTo a slot: what touches slots up to here only is obsolete
- * @param restatedFrom a journal position: so is what touches no slot and ends here or before
+ * @param upTo records that touch only slots up to this one are obsolete
+ * @param restatedFrom records that touch no slot and end at or before this journal position are obsolete
  */
 record TrimPoint(long upTo, long restatedFrom) {
     static final TrimPoint NONE = new TrimPoint(0, 0);
 
-    /** {@return what both say} */
+    /** {@return the component-wise maximum of this point and the given one} */
     TrimPoint and(long slot, long position) {
         return new TrimPoint(Math.max(upTo, slot), Math.max(restatedFrom, position));
     }

@@ -12,22 +12,23 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Lets go of obsolete segments, from the oldest on. First a manifest without them is durable, then they are used again or deleted, in
- * the background: a crash between leaves files that the next start knows by their position, or by an unfinished name, and deletes.
+ * Removes obsolete segments, oldest first. A manifest without them is made durable first, and then they are recycled or
+ * deleted in the background. A crash in between leaves files that the next start recognizes by their position or
+ * temporary name, and deletes.
  *
  * <p>Owned by the storage thread.
  */
 final class Trimmer {
     private static final Logger LOG = LoggerFactory.getLogger(Trimmer.class);
 
-    /** In place of a group that says how much is to be kept. */
+    /** Used instead of a group id when the number of bytes to keep applies to all groups. */
     static final int ALL_GROUPS = 0;
 
     private final StorageDirectory directory;
     private final SlotIndex index;
     private final Remover remover;
     private final Spares spares;
-    private final Map<Integer, Long> keepBytes = new HashMap<>(); // what each group said last
+    private final Map<Integer, Long> keepBytes = new HashMap<>(); // the latest request of each group
 
     Trimmer(StorageDirectory directory, SlotIndex index, Remover remover, Spares spares) {
         this.directory = directory;
@@ -46,7 +47,7 @@ final class Trimmer {
         }
     }
 
-    /** Trims; everything that was appended is durable. */
+    /** Trims the journal. All appended records must already be durable. */
     void trim(List<GroupTrim> trims, int keeper, long keep, long durable) throws IOException {
         Manifest now = directory.manifest();
         Map<Integer, TrimPoint> points = new TreeMap<>(now.trims());
@@ -89,7 +90,9 @@ final class Trimmer {
         }
     }
 
-    /** What is in a file that is used again stays behind the new records. With keys nothing that can be read is kept there. */
+    /**
+     * A recycled file keeps its old content after the new records. With encryption, that content must not be plaintext.
+     */
     private boolean mayLieBehindOthers(Segment segment) {
         return !directory.keyring().isUsed() || segment.header.keys().own() != null;
     }

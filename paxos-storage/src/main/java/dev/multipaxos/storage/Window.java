@@ -7,7 +7,7 @@ import java.nio.ByteOrder;
 import java.nio.channels.ClosedChannelException;
 import org.jspecify.annotations.Nullable;
 
-/** A part of a file in memory, moved forward and back as needed. */
+/** A read buffer that holds part of a file and moves forward and backward as needed. */
 final class Window {
     private static final int BYTES = 1024 * 1024;
     private static final int PAGE_BYTES = 4096;
@@ -19,7 +19,7 @@ final class Window {
     private long start;
     private int filled;
     private long end = Long.MAX_VALUE;
-    private @Nullable IOException unreadable; // the last one
+    private @Nullable IOException unreadable; // the latest read error
     private long unreadableAt;
 
     Window(DiskFile file) {
@@ -36,17 +36,17 @@ final class Window {
         this.overUnreadable = overUnreadable;
     }
 
-    /** {@return a window that shows zeros where the file cannot be read: for what has checksums} */
+    /** {@return a window that substitutes zeros for unreadable pages, for use with checksummed data} */
     static Window overUnreadable(DiskFile file) {
         return new Window(file, BYTES, true);
     }
 
-    /** Says that nothing behind this place will be asked for: it is not read in advance. */
+    /** Limits read-ahead to the given offset, because the caller will request nothing after it. */
     void endsAt(long place) {
         end = place;
     }
 
-    /** Brings bytes into memory. {@return false if the file ends before them} */
+    /** Loads a byte range into the buffer. Returns false if the file ends before the range does. */
     boolean holds(long offset, int length) throws IOException {
         if (offset >= start && offset + length <= start + filled) {
             return true;
@@ -77,7 +77,7 @@ final class Window {
         try {
             return file.read(buffer, offset);
         } catch (ClosedChannelException e) {
-            throw e; // by an interrupt: this says nothing about the file
+            throw e; // closed by an interrupt, which is not a fault of the file
         } catch (IOException e) {
             if (!overUnreadable) {
                 throw e;
@@ -86,7 +86,7 @@ final class Window {
         }
     }
 
-    /** Once more, and no more than one page, so that it is known which one it is. */
+    /** Retries the read with at most one page, to identify the unreadable page. */
     private int readPage(long offset) throws IOException {
         int limit = buffer.limit();
         int count = Math.min(buffer.remaining(), PAGE_BYTES - (int) (offset % PAGE_BYTES));
@@ -104,7 +104,7 @@ final class Window {
         }
     }
 
-    /** Lets through the error of the last page that could not be read, unless all of it is before a place. */
+    /** Throws the error of the last unreadable page, unless that page lies entirely before the given offset. */
     void mustHaveRead(long from) throws IOException {
         IOException failed = unreadable;
         if (failed != null && unreadableAt + PAGE_BYTES > from) {
@@ -112,12 +112,12 @@ final class Window {
         }
     }
 
-    /** {@return the bytes; those last asked for begin at {@link #index}} */
+    /** {@return the buffer, in which the range last requested begins at {@link #index}} */
     ByteBuffer buffer() {
         return buffer.clear();
     }
 
-    /** {@return the index in {@link #buffer} of a place in the file that is in memory} */
+    /** {@return the index in {@link #buffer} of a file offset that is currently buffered} */
     int index(long offset) {
         return Math.toIntExact(offset - start);
     }

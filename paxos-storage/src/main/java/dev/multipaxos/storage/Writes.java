@@ -5,9 +5,9 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.function.BooleanSupplier;
 
-/** Writes everything: the operating system may take only a part and say so without an error. */
+/** Writes buffers completely, because the operating system may perform a short write without an error. */
 final class Writes {
-    /** So many zeros at once: a few milliseconds of a disk. */
+    /** The maximum number of zeros per write, which takes a disk a few milliseconds. */
     static final int ZEROS_BYTES = 1024 * 1024;
 
     private Writes() {}
@@ -36,10 +36,10 @@ final class Writes {
     }
 
     /**
-     * Fills a new file with zeros, all but the last of them forced: given a whole segment at once, the disk would be busy with it
-     * while the journal waits for a force of its own.
+     * Fills a new file with zeros and syncs after every chunk but the last. Flushing a whole segment in one go would
+     * keep the disk busy while the journal waits for its own fsync.
      *
-     * @return false if it was given up between two writes
+     * @return false if the operation was cancelled between two writes
      */
     static boolean zeros(DiskFile file, long size, BooleanSupplier cancelled) throws IOException {
         ByteBuffer zeros = zeros(size);

@@ -1,4 +1,4 @@
-/** The acceptor's memory in files; the format is in {@code docs/internals/storage.md}. */
+/** File-based durable storage for the acceptor. The format is described in {@code docs/internals/storage.md}. */
 @NullMarked
 package dev.multipaxos.storage;
 

@@ -9,9 +9,9 @@ import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Connects nodes of one process, for tests: no sockets, no ports, and links that can be cut or made lossy. Give each
- * node {@link #transport}. Nodes find each other by their numbers; in the address of somebody whom a node asks, and
- * does not know, the number stands for the port, as in {@code local:3}.
+ * An in-process network for tests. It uses no sockets or ports, and its links can be cut or made lossy. Give each node
+ * a {@link #transport}. Nodes find each other by node id. When a node sends a request to the address of a node that it
+ * does not know, the port is read as the node id, as in {@code local:3}.
  *
  * <p>Thread-safe.
  */
@@ -24,54 +24,54 @@ public final class LocalNetwork {
     private long connections;
 
     /**
-     * Makes a network without loss.
+     * Creates a network without loss.
      *
-     * @param seed for what is random about it
+     * @param seed the seed for the network's random choices
      */
     public LocalNetwork(long seed) {
         this.random = new SplittableRandom(seed);
     }
 
     /**
-     * Makes one node's end; each node, and each start of it, needs its own.
+     * Creates a transport for a node. Each node needs a new one for each start.
      *
-     * @param node the node
-     * @return its transport
+     * @param node the node id
+     * @return the transport
      */
     public Transport transport(int node) {
         return new LocalTransport(this, node);
     }
 
     /**
-     * Loses this part of all frames between nodes from now on.
+     * Sets the fraction of frames between nodes that are dropped from now on.
      *
-     * @param probability from 0, none, to 1, all
+     * @param probability from 0 (none) to 1 (all)
      */
     public synchronized void lose(double probability) {
         loss = probability;
     }
 
     /**
-     * Cuts the link between two nodes: frames vanish, and neither is told.
+     * Cuts the link between two nodes. Frames are dropped, and neither node is notified.
      *
      * @param one a node
-     * @param other another
+     * @param other the other node
      */
     public synchronized void cut(int one, int other) {
         cuts.add(link(one, other));
     }
 
     /**
-     * Mends the link between two nodes.
+     * Restores the link between two nodes.
      *
      * @param one a node
-     * @param other another
+     * @param other the other node
      */
     public synchronized void mend(int one, int other) {
         cuts.remove(link(one, other));
     }
 
-    /** Mends every link. */
+    /** Restores all links. */
     public synchronized void mendAll() {
         cuts.clear();
     }
@@ -96,12 +96,12 @@ public final class LocalNetwork {
         running.remove(transport.node(), transport);
     }
 
-    /** Finds the running end of a node; null if it is not up. */
+    /** Returns the transport of a node, or null if the node is not running. */
     synchronized @Nullable LocalTransport find(int node) {
         return running.get(node);
     }
 
-    /** Reads the number of a node, which stands for the port of its address. */
+    /** Parses the node id from the port of an address. */
     static int nodeAt(String address) {
         try {
             return Integer.parseInt(address.substring(address.lastIndexOf(':') + 1));

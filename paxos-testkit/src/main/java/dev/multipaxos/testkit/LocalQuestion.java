@@ -7,8 +7,8 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A question that one end of a {@link LocalNetwork} asks another, as a client does. Owned by the thread of the one that
- * asks.
+ * A one-shot request from one node of a {@link LocalNetwork} to another, sent as a client. Owned by the requester's
+ * thread.
  */
 final class LocalQuestion {
     private static final long LIMIT_SECONDS = 5;
@@ -22,16 +22,16 @@ final class LocalQuestion {
     private final Answer answer;
     private final long askedNanos = System.nanoTime();
 
-    private @Nullable LocalTransport target; // null until it is dialled
+    private @Nullable LocalTransport target; // null until connected
     private long connection;
     private boolean over;
-    private volatile @Nullable Bytes frame; // the first that came back; written by the target's thread
+    private volatile @Nullable Bytes frame; // the first response frame; written by the target's thread
     private volatile boolean hungUp; // written by the target's thread
 
     /**
-     * Makes a question that is not asked yet.
+     * Creates a request without sending it.
      *
-     * @throws IllegalArgumentException if no node can have the address
+     * @throws IllegalArgumentException if the address is not a valid node address
      */
     LocalQuestion(LocalNetwork network, int from, String address, Bytes hello, Bytes question, Answer answer) {
         this.network = network;
@@ -43,14 +43,14 @@ final class LocalQuestion {
         this.answer = answer;
     }
 
-    /** Goes on if it can. {@return whether it is over, and the answer was told so} */
+    /** Advances the request if possible. Returns whether it has finished and the callback was notified. */
     boolean look() {
         LocalTransport dialled = target;
         if (dialled == null) {
             dial();
             return over;
         }
-        boolean gone = hungUp || network.find(to) != dialled; // asked first: what came before that is an answer
+        boolean gone = hungUp || network.find(to) != dialled; // check first: an earlier frame still counts
         Bytes arrived = frame;
         if (arrived != null) {
             over = true;
@@ -89,7 +89,7 @@ final class LocalQuestion {
         }
     }
 
-    /** There will be no answer. */
+    /** Fails the request. */
     void fail(String why) {
         over = true;
         answer.failed(address + ": " + why);

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** One node's end of a {@link LocalNetwork}: a thread that dials, and delivers what arrives. */
+/** One node's transport on a {@link LocalNetwork}. Its thread connects to peers and delivers incoming frames. */
 final class LocalTransport implements Transport {
     private static final Logger LOG = LoggerFactory.getLogger(LocalTransport.class);
     private static final long REDIAL_MILLIS = 5;
@@ -27,12 +27,11 @@ final class LocalTransport implements Transport {
     private static final int FRAME_OVERHEAD_BYTES = 64;
 
     /**
-     * What a client hears: frames, and that its connection was closed. Called by the thread of the node that it talks
-     * to.
+     * A client's callbacks for frames and for connection close. They run on the thread of the node it is connected to.
      */
     private record Client(Consumer<Bytes> frames, Runnable closed) {}
 
-    /** A frame that is sent and not flushed. */
+    /** A frame that has been sent but not flushed. */
     private record Queued(LocalTransport target, long bytes, Runnable delivery) implements Runnable {
         @Override
         public void run() {
@@ -51,10 +50,11 @@ final class LocalTransport implements Transport {
     private @Nullable Receiver receiver;
     private volatile int frameBytesMax;
 
-    private final Map<Integer, LocalTransport> links = new ConcurrentHashMap<>(); // where frames go
-    private final Map<Integer, LocalTransport> connected = new HashMap<>(); // as the receiver was told; this thread's
+    private final Map<Integer, LocalTransport> links = new ConcurrentHashMap<>(); // the destinations of sent frames
+    // as reported to the receiver; own thread only
+    private final Map<Integer, LocalTransport> connected = new HashMap<>();
     private final Map<Long, Client> clients = new ConcurrentHashMap<>();
-    private final Map<LocalTransport, List<Queued>> unflushed = new HashMap<>(); // the sender's
+    private final Map<LocalTransport, List<Queued>> unflushed = new HashMap<>(); // owned by the sending thread
     private final AtomicLong queuedBytes = new AtomicLong(); // for this node and its clients, flushed or not
     private final AtomicLong bulkBytes = new AtomicLong(); // for this node
 
@@ -62,7 +62,7 @@ final class LocalTransport implements Transport {
     private final TreeSet<Integer> wanted = new TreeSet<>(); // guarded by lock
     private final TreeSet<Integer> unwanted = new TreeSet<>(); // guarded by lock; to be disconnected
     private final ArrayDeque<Runnable> arrived = new ArrayDeque<>(); // guarded by lock
-    private final List<LocalQuestion> questions = new ArrayList<>(); // guarded by lock; open
+    private final List<LocalQuestion> questions = new ArrayList<>(); // guarded by lock; pending requests
     private final ArrayDeque<Runnable> bulk = new ArrayDeque<>(); // guarded by lock
     private volatile boolean closed; // written under lock
 
@@ -111,7 +111,7 @@ final class LocalTransport implements Transport {
         }
     }
 
-    /** {@inheritDoc} There is an answer, or none, within 5 s. */
+    /** {@inheritDoc} The request succeeds or fails within 5 s. */
     @Override
     public void ask(String address, Bytes hello, Bytes question, Answer answer) {
         LocalQuestion asked = new LocalQuestion(network, node, address, hello, joined(question, Bytes.EMPTY), answer);
@@ -149,7 +149,7 @@ final class LocalTransport implements Transport {
         Bytes frame = joined(head, body);
         long bytes = bytes(frame);
         long before = target.bulkBytes.getAndAdd(bytes);
-        if (before > 0 && before + bytes > BULK_BYTES_MAX) { // one always fits
+        if (before > 0 && before + bytes > BULK_BYTES_MAX) { // one frame always fits
             target.bulkBytes.addAndGet(-bytes);
             return false;
         }
@@ -212,7 +212,7 @@ final class LocalTransport implements Transport {
         }
     }
 
-    /** A client closes its connection. Any thread. */
+    /** Handles a client closing its connection. May be called from any thread. */
     void clientLeft(long connection) {
         if (clients.remove(connection) != null) {
             deliver(List.of(() -> receiver().onClientClosed(connection)));
@@ -240,7 +240,7 @@ final class LocalTransport implements Transport {
         }
     }
 
-    /** A frame as the receiver gets it; as strict about its size as a real transport. */
+    /** Joins head and body into the frame that the receiver gets, and enforces the size limit like a real transport. */
     private Bytes joined(Bytes head, Bytes body) {
         long bytes = (long) head.length() + body.length();
         if (bytes > frameBytesMax) {
@@ -271,7 +271,7 @@ final class LocalTransport implements Transport {
                 }
                 taken.addAll(arrived);
                 arrived.clear();
-                if (!bulk.isEmpty()) { // one at a time: what else arrives passes the rest
+                if (!bulk.isEmpty()) { // one per iteration, so that other frames overtake the remaining bulk frames
                     taken.add(bulk.remove());
                 }
                 peers.addAll(wanted);
@@ -329,7 +329,10 @@ final class LocalTransport implements Transport {
         receiver().onPeerConnected(peer);
     }
 
-    /** Both judge each other, while neither is closed: afterwards its receiver is not called. Null if the other was. */
+    /**
+     * Performs the handshake while neither side is closed, because a receiver must not be called after close. Returns
+     * null if the peer has closed.
+     */
     private @Nullable Verdict greet(int peer, LocalTransport target) {
         synchronized (network) {
             if (network.find(peer) != target) {
@@ -350,10 +353,10 @@ final class LocalTransport implements Transport {
     /**
      * Connects a client.
      *
-     * @param hello its greeting
-     * @param frames gets what the node sends, on this transport's thread
-     * @return the connection
-     * @throws IllegalStateException if it is refused
+     * @param hello the client's handshake frame
+     * @param frames receives the node's frames, on this transport's thread
+     * @return the connection id
+     * @throws IllegalStateException if the node rejects the client
      */
     long connectClient(Bytes hello, Consumer<Bytes> frames) {
         Verdict verdict = receiver().onHello(0, "a client", hello);
@@ -363,7 +366,7 @@ final class LocalTransport implements Transport {
         return admitClient(frames, () -> {});
     }
 
-    /** Judges a client that comes while this may be closed. {@return the verdict; null if it is closed} */
+    /** Checks a client's handshake and returns the verdict, or null if this transport has closed. */
     @Nullable
     Verdict judgeClient(String remote, Bytes hello) {
         synchronized (network) {
@@ -371,7 +374,7 @@ final class LocalTransport implements Transport {
         }
     }
 
-    /** Connects a client that was judged. {@return the connection} */
+    /** Connects a client whose handshake was accepted, and returns the connection id. */
     long admitClient(Consumer<Bytes> frames, Runnable closedByNode) {
         long connection = network.nextConnection();
         clients.put(connection, new Client(frames, closedByNode));

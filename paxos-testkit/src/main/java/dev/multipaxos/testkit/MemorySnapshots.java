@@ -32,13 +32,13 @@ final class MemorySnapshots implements SnapshotStore {
         Kind kind;
         int readers;
         boolean damaged;
-        boolean spoilt; // a reader has found that
+        boolean spoilt; // a reader has detected the corruption
 
         @Nullable
-        StorageException unread; // a reader has failed
+        StorageException unread; // set after a read has failed
 
         @Nullable
-        String readFailure; // of this one
+        String readFailure; // fails reads of this snapshot only
 
         Stored(Id id, Bytes content, Kind kind) {
             this.id = id;
@@ -52,18 +52,18 @@ final class MemorySnapshots implements SnapshotStore {
     }
 
     private final List<Stored> all = new ArrayList<>(); // in the order in which they were committed
-    private long life; // how often the storage was opened; what was begun in an earlier life is void
+    private long life; // counts opens; readers and writers from an earlier open are invalid
     private boolean open;
-    private @Nullable String failure; // of everything that is written
-    private @Nullable String nextFailure; // of one snapshot
-    private @Nullable String readFailure; // of every snapshot
+    private @Nullable String failure; // fails every write
+    private @Nullable String nextFailure; // fails one snapshot write
+    private @Nullable String readFailure; // fails every snapshot read
 
-    // ---- what happens to the storage ----
+    // ---- storage lifecycle and fault injection ----
 
     synchronized void open() {
         open = true;
         life++;
-        all.forEach(stored -> stored.unread = null); // to be found again
+        all.forEach(stored -> stored.unread = null); // must be detected again
     }
 
     synchronized void close() {
@@ -76,17 +76,17 @@ final class MemorySnapshots implements SnapshotStore {
         failure = reason;
     }
 
-    /** Fails the next write or commit, and nothing after it. */
+    /** Fails the next write or commit only. */
     synchronized void failNext(String reason) {
         nextFailure = reason;
     }
 
-    /** Fails every read, until there is no reason any more. */
+    /** Fails every read until called with null. */
     synchronized void failReads(@Nullable String reason) {
         readFailure = reason;
     }
 
-    /** Fails every read of the newest snapshot of a group, until there is no reason any more. {@return false if there is none} */
+    /** Fails every read of a group's newest snapshot until called with null. Returns false if there is no snapshot. */
     synchronized boolean failReads(int group, @Nullable String reason) {
         Stored newest = newest(stored -> stored.id.group() == group);
         if (newest != null) {
@@ -99,7 +99,7 @@ final class MemorySnapshots implements SnapshotStore {
         return stored.readFailure != null ? stored.readFailure : readFailure;
     }
 
-    /** Makes the newest snapshot of a group rot. {@return false if there is none} */
+    /** Corrupts the newest snapshot of a group. Returns false if there is none. */
     synchronized boolean damage(int group) {
         Stored newest = newest(stored -> stored.id.group() == group && !stored.kind.isDismissed() && stored.isOfUse());
         if (newest != null) {
@@ -111,14 +111,14 @@ final class MemorySnapshots implements SnapshotStore {
     synchronized void copyTo(MemorySnapshots other) {
         for (Stored stored : all) {
             Stored copy = new Stored(stored.id, stored.content, stored.kind);
-            copy.damaged = stored.damaged; // to be found again
+            copy.damaged = stored.damaged; // must be detected again
             copy.readFailure = stored.readFailure;
             other.all.add(copy);
         }
         other.retireOld();
     }
 
-    // ---- what the node does with it ----
+    // ---- operations used by the node ----
 
     @Override
     public Writer create(int group, long slot) throws StorageException {
@@ -259,7 +259,10 @@ final class MemorySnapshots implements SnapshotStore {
                 .orElse(null);
     }
 
-    /** What is damaged, on trial, or cannot be read, takes the place of none that counts, also before that was found. */
+    /**
+     * Removes superseded snapshots. A corrupt, unverified or unreadable snapshot never supersedes a verified one, even
+     * before the fault is detected.
+     */
     private void retireOld() {
         for (Stored stored : List.copyOf(all)) {
             int group = stored.id.group();
@@ -342,7 +345,7 @@ final class MemorySnapshots implements SnapshotStore {
             return id;
         }
 
-        /** Is over, unless the caller says that it is not. */
+        /** Marks the writer as finished. The caller resets the flag if the operation succeeds. */
         private void step() throws StorageException {
             if (over) {
                 throw new IllegalStateException("the snapshot was committed, has failed or was closed");

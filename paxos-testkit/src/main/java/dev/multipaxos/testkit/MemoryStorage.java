@@ -21,9 +21,9 @@ import java.util.concurrent.ThreadLocalRandom;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A storage in memory, for tests: as fast as a disk can only wish to be, and able to fail when told. It is the <i>disk</i>: give
- * the same object to the next node and that node finds what the last one had synced. It grows until it is trimmed; then it lets go
- * of every record that it may, so that one that was needed after all is missed at once.
+ * An in-memory storage for tests, with fault injection. The object plays the role of the <i>disk</i>: pass it to the
+ * next node, and that node finds everything the previous one synced. It grows until it is trimmed. A trim discards
+ * every record that it is allowed to, so a record that was trimmed too early is missed immediately.
  *
  * <p>Thread-safe.
  */
@@ -35,10 +35,10 @@ public final class MemoryStorage implements DurableStorage {
         }
     }
 
-    /** An entry and where the journal ended when it was the last. */
+    /** An entry and the journal position of its end. */
     private record Kept(Entry entry, long end) {}
 
-    /** What a group was trimmed to; see {@link #trim}. */
+    /** The trim point of a group. See {@link #trim}. */
     private record Trim(long upTo, long restatedFrom, long copiedFrom) {
         static final Trim NONE = new Trim(0, 0, 0);
 
@@ -58,7 +58,7 @@ public final class MemoryStorage implements DurableStorage {
     private final MemorySnapshots snapshots = new MemorySnapshots();
     private final NavigableMap<Long, List<Kept>> bySlot = new TreeMap<>();
     private final Map<Integer, Trim> trims = new HashMap<>();
-    private final Map<Integer, Long> keeps = new HashMap<>(); // bytes, by who wants them kept
+    private final Map<Integer, Long> keeps = new HashMap<>(); // bytes to keep, by requesting group
     private @Nullable Bytes foundingRecord;
     private Bytes required = Bytes.EMPTY;
     private int owner;
@@ -71,13 +71,13 @@ public final class MemoryStorage implements DurableStorage {
     private long syncs;
     private volatile DiskSpace space = DiskSpace.PLENTY;
 
-    /** Makes an empty storage. */
+    /** Creates an empty storage. */
     public MemoryStorage() {}
 
     /**
-     * Loses the power: whatever uses this storage fails from now on.
+     * Simulates a power loss. Any node that still uses this storage fails from now on.
      *
-     * @return what has survived, everything that was synced, for the next node to open
+     * @return a storage with everything that was synced, for the next node to open
      */
     public MemoryStorage crash() {
         MemoryStorage copy = new MemoryStorage();
@@ -99,9 +99,9 @@ public final class MemoryStorage implements DurableStorage {
     }
 
     /**
-     * Makes every write and sync fail from now on, of snapshots too.
+     * Makes every write and sync fail from now on, including those of snapshots.
      *
-     * @param reason what the exception says
+     * @param reason the exception message
      */
     public void fail(String reason) {
         synchronized (lock) {
@@ -113,39 +113,39 @@ public final class MemoryStorage implements DurableStorage {
     }
 
     /**
-     * Makes the next write or commit of a snapshot fail; the journal, and what is tried after it, do not.
+     * Makes the next write or commit of a snapshot fail. The journal and later attempts are not affected.
      *
-     * @param reason what the exception says
+     * @param reason the exception message
      */
     public void failNextSnapshot(String reason) {
         snapshots.failNext(reason);
     }
 
     /**
-     * Makes every read of a snapshot fail, as of a disk that is away for a while, or none any more. What is on it stays as it is.
+     * Makes every snapshot read fail, as if the disk were temporarily unavailable. The stored data does not change.
      *
-     * @param reason why; null: they succeed again
+     * @param reason the exception message, or null to let reads succeed again
      */
     public void failSnapshotReads(@Nullable String reason) {
         snapshots.failReads(reason);
     }
 
     /**
-     * Makes every read of the newest snapshot of a group fail, as of a bad sector under it. Older ones can be read.
+     * Makes every read of a group's newest snapshot fail, as if it were on a bad sector. Older snapshots stay readable.
      *
      * @param group the group
-     * @param reason why; null: they succeed again
-     * @return false if there is none
+     * @param reason the exception message, or null to let reads succeed again
+     * @return false if the group has no snapshot
      */
     public boolean failSnapshotReads(int group, @Nullable String reason) {
         return snapshots.failReads(group, reason);
     }
 
     /**
-     * Damages the newest snapshot of a group: it is still found, but cannot be read.
+     * Corrupts the newest snapshot of a group. It is still found, but cannot be read.
      *
      * @param group the group
-     * @return false if there is none
+     * @return false if the group has no snapshot
      */
     public boolean damageSnapshot(int group) {
         return snapshots.damage(group);
@@ -158,7 +158,7 @@ public final class MemoryStorage implements DurableStorage {
         }
     }
 
-    /** Lets syncs go on. */
+    /** Lets blocked syncs continue. */
     public void release() {
         synchronized (lock) {
             held = false;
@@ -167,16 +167,16 @@ public final class MemoryStorage implements DurableStorage {
     }
 
     /**
-     * Pretends that there is so much room. Nothing is refused here: what that means is the node's business, which learns of it
-     * within about a second.
+     * Sets the free space that this storage reports. The storage itself rejects nothing. The node notices the change
+     * within about a second and decides how to react.
      *
-     * @param space how much room there is from now on
+     * @param space the free space to report from now on
      */
     public void pretend(DiskSpace space) {
         this.space = space;
     }
 
-    /** {@return how many syncs were made} */
+    /** {@return the number of syncs so far} */
     public long syncs() {
         synchronized (lock) {
             return syncs;
@@ -353,7 +353,7 @@ public final class MemoryStorage implements DurableStorage {
     @Override
     public long read(int group, long slotFrom, long slotTo, long maxBytes, RecordVisitor visitor)
             throws StorageException {
-        TreeMap<Long, Kept> found = new TreeMap<>(); // by their place in the journal
+        TreeMap<Long, Kept> found = new TreeMap<>(); // by journal position
         long readTo = slotFrom - 1;
         synchronized (lock) {
             checkOpen();
@@ -406,7 +406,7 @@ public final class MemoryStorage implements DurableStorage {
         synchronized (lock) {
             check();
             if (!appended.isEmpty()) {
-                sync(); // what was said again must not be lost when what it repeats is gone
+                sync(); // rewritten records must be durable before their originals are removed
             }
             wanted.forEach(trim -> check(trim, keepBytes));
             wanted.forEach(trim -> trims.put(
@@ -461,7 +461,7 @@ public final class MemoryStorage implements DurableStorage {
         }
     }
 
-    /** {@return what it is, for messages to people} */
+    /** {@return a human-readable description} */
     @Override
     public String toString() {
         return "a storage in memory";

@@ -1,4 +1,4 @@
-/** For tests of an application: a network and a storage in memory, that fail when told. */
+/** An in-memory network and storage with fault injection, for testing applications. */
 @NullMarked
 package dev.multipaxos.testkit;
 

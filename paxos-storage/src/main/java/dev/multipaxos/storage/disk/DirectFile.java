@@ -11,17 +11,17 @@ import java.nio.file.StandardOpenOption;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** Reads a file past the page cache, in whole blocks of the file system, whatever is asked for. */
+/** Reads a file with direct I/O, always in whole file system blocks, regardless of the requested range. */
 final class DirectFile implements DiskFile {
     private static final int BYTES = 1024 * 1024;
 
-    /** The option of a file that is read and written past the page cache; null if this JDK has none. */
+    /** The open option for direct I/O, or null if this JDK has none. */
     static final @Nullable OpenOption DIRECT = direct();
 
-    /** What disks and file systems agree on where nobody tells. */
+    /** The customary block size, used when the file system reports none. */
     private static final int BLOCK_BYTES_DEFAULT = 4096;
 
-    /** File systems that take the option, and then may read from memory all the same. */
+    /** File systems that accept the option but may still read from memory. */
     private static final Set<String> PRETENDING = Set.of("tmpfs", "ramfs", "zfs");
 
     private final FileChannel channel;
@@ -34,7 +34,7 @@ final class DirectFile implements DiskFile {
         this.blocks = ByteBuffer.allocateDirect(BYTES + 2 * block).alignedSlice(block);
     }
 
-    /** Looks the option up by its name: it is the JDK's own, compilers warn of it, and a JDK may be without it. */
+    /** Looks the option up by reflection, because it is JDK-specific, causes compiler warnings, and may be missing. */
     private static @Nullable OpenOption direct() {
         try {
             Class<?> options = Class.forName("com.sun.nio.file.ExtendedOpenOption");
@@ -44,7 +44,7 @@ final class DirectFile implements DiskFile {
         }
     }
 
-    /** {@return the file, or null if the file system does not read past the cache} */
+    /** {@return the file, or null if the file system does not support direct reads} */
     static @Nullable DirectFile open(Path path) throws IOException {
         OpenOption direct = DIRECT;
         if (direct == null) {
@@ -58,13 +58,13 @@ final class DirectFile implements DiskFile {
             }
             block = Math.toIntExact(store.getBlockSize());
         } catch (IOException | UnsupportedOperationException e) {
-            // A chroot has no table of mounts. If the size is wrong the first read is refused.
+            // A chroot has no mount table. If the default size is wrong, the first read fails.
         }
         FileChannel channel;
         try {
             channel = FileChannel.open(path, StandardOpenOption.READ, direct);
         } catch (IOException | UnsupportedOperationException e) {
-            FileChannel.open(path, StandardOpenOption.READ).close(); // else it is not for reading past the cache
+            FileChannel.open(path, StandardOpenOption.READ).close(); // throws if direct I/O was not the cause
             return null;
         }
         DirectFile file = new DirectFile(channel, block);
@@ -75,13 +75,13 @@ final class DirectFile implements DiskFile {
         return file;
     }
 
-    /** Some file systems open a file so, and then refuse to read it. */
+    /** Some file systems open a file for direct I/O and then reject reads. */
     private boolean refuses() {
         try {
             read(ByteBuffer.allocate(1), 0);
             return false;
         } catch (IOException e) {
-            return true; // or its first block cannot be read: then it cannot be read through the cache, either
+            return true; // or the first block is unreadable, in which case a buffered read fails too
         }
     }
 

@@ -14,29 +14,29 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Writes a file past the page cache, for whoever forces each write and mostly goes on where the last one ended ({@code
- * docs/decisions/0048}). The file system takes whole pages only. So what a write leaves of its first and its last
- * page is written again as it is, just as the page cache would do it.
+ * Writes a file with direct I/O, for a caller that syncs every write and mostly writes sequentially ({@code
+ * docs/decisions/0048}). The file system accepts only whole pages, so the untouched parts of a write's first and last
+ * page are rewritten unchanged, as the page cache would do.
  *
- * <p>The file has its full size already.
+ * <p>The file must already have its full size.
  */
 final class DirectWrites implements DiskFile {
     private static final Logger LOG = LoggerFactory.getLogger(DirectWrites.class);
 
-    /** The storage fills the pages that it begins, so that none of this size has to be read. */
+    /** The storage fills every page that it starts, so no page of this size has to be read first. */
     private static final int PAGE_BYTES = 4096;
 
-    /** File systems on which a reader that uses the page cache is known to see what was written past it. */
+    /** File systems on which buffered reads are known to see direct writes. */
     private static final Set<String> COHERENT = Set.of("ext4", "xfs");
 
     private static final int BYTES_MIN = 64 * 1024;
 
-    /** What is longer is written in parts, each of which waits for the disk. */
+    /** Longer writes are split into parts, each of which waits for the disk. */
     private static final int BYTES_MAX = 4 * 1024 * 1024;
 
     private final FileChannel channel;
-    private final ByteBuffer last = aligned(PAGE_BYTES); // the page in which the last write ended, as the file has it
-    private long lastAt = -1; // where that page begins; -1: none is known
+    private final ByteBuffer last = aligned(PAGE_BYTES); // the page in which the last write ended, as on disk
+    private long lastAt = -1; // the offset of that page, or -1 if none is cached
     private ByteBuffer pages;
 
     private DirectWrites(FileChannel channel, ByteBuffer pages) {
@@ -44,23 +44,22 @@ final class DirectWrites implements DiskFile {
         this.pages = pages;
     }
 
-    /** {@return whether files in a directory may be written in this way} */
+    /** {@return whether files in the directory can be written with direct I/O} */
     static boolean suits(Path directory) {
         try {
             FileStore store = Files.getFileStore(directory);
             return COHERENT.contains(store.type()) && PAGE_BYTES % store.getBlockSize() == 0;
         } catch (IOException | UnsupportedOperationException e) {
-            return false; // a chroot has no table of mounts
+            return false; // a chroot has no mount table
         }
     }
 
     /**
-     * Opens a file.
+     * Opens a file for direct writes.
      *
-     * @param path the file
-     * @param before the one that was opened last; if that is closed its buffer is used again, since only the garbage
-     *     collector would give it back
-     * @return the file; null if it cannot be written in this way
+     * @param before the file opened previously; if it is closed its buffer is reused, because only the garbage
+     *     collector would free it
+     * @return the file, or null if it cannot be written with direct I/O
      */
     static @Nullable DirectWrites open(Path path, @Nullable DirectWrites before) {
         OpenOption direct = DirectFile.DIRECT;
@@ -72,7 +71,7 @@ final class DirectWrites implements DiskFile {
         try {
             channel = FileChannel.open(path, StandardOpenOption.READ, StandardOpenOption.WRITE, direct);
             DirectWrites file = new DirectWrites(channel, pages);
-            // Some file systems take the option and then refuse; and the last page has to be whole.
+            // Some file systems accept the option and then reject I/O. This also checks that the last page is complete.
             file.known((channel.size() - 1) / PAGE_BYTES * PAGE_BYTES);
             return file;
         } catch (IOException | UnsupportedOperationException e) {
@@ -122,7 +121,7 @@ final class DirectWrites implements DiskFile {
             pages.put(end, known(from + whole - PAGE_BYTES), end % PAGE_BYTES, whole - end);
         }
         take(sources, skipped, end);
-        lastAt = -1; // if the write fails, nobody knows what the file has
+        lastAt = -1; // the file's content is unknown if the write fails
         pages.limit(whole);
         while (pages.hasRemaining()) {
             int count = channel.write(pages, from + pages.position());
@@ -135,7 +134,7 @@ final class DirectWrites implements DiskFile {
         return (long) end - skipped;
     }
 
-    /** Moves bytes of the sources to a part of the pages, until that is full. */
+    /** Copies bytes from the sources into a range of the page buffer until that range is full. */
     private void take(ByteBuffer[] sources, int from, int to) {
         int at = from;
         for (ByteBuffer source : sources) {
@@ -146,7 +145,7 @@ final class DirectWrites implements DiskFile {
         }
     }
 
-    /** {@return the page that begins at a place; it is read unless the last write ended in it} */
+    /** {@return the page at the given offset, which is read from disk unless the last write ended in it} */
     private ByteBuffer known(long at) throws IOException {
         if (lastAt != at) {
             lastAt = -1;
@@ -161,7 +160,7 @@ final class DirectWrites implements DiskFile {
 
     @Override
     public void force(boolean metadata) throws IOException {
-        channel.force(metadata); // the disk has a cache of its own
+        channel.force(metadata); // the device has its own cache
     }
 
     @Override

@@ -6,17 +6,17 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One directory and exactly what the storage does with it. A file is known by its name inside the directory.
+ * A directory, with exactly the operations that the storage needs. Files are identified by their name in the directory.
  *
- * <p>Nothing is durable before {@link DiskFile#force} of the file and, for what concerns names ({@link #create},
- * {@link #rename}, {@link #delete}), {@link #syncDirectory}. The storage assumes no more than that of any implementation.
+ * <p>File content is not durable before {@link DiskFile#force}. Changes to names ({@link #create}, {@link #rename},
+ * {@link #delete}) are not durable before {@link #syncDirectory}. The storage assumes no more of any implementation.
  */
 public interface Disk {
 
     /**
-     * Makes the directory and those above it, durably, where they do not exist.
+     * Durably creates the directory and any missing parents.
      *
-     * @throws IOException if that failed
+     * @throws IOException if an I/O error occurs
      */
     void createDirectory() throws IOException;
 
@@ -29,11 +29,11 @@ public interface Disk {
     List<String> list() throws IOException;
 
     /**
-     * Makes an empty file and opens it for reading and writing.
+     * Creates an empty file and opens it for reading and writing.
      *
-     * @param name its name, which must be free
+     * @param name the file name, which must not exist yet
      * @return the file
-     * @throws IOException if that failed
+     * @throws IOException if an I/O error occurs
      */
     DiskFile create(String name) throws IOException;
 
@@ -48,35 +48,34 @@ public interface Disk {
     DiskFile open(String name, boolean writable) throws IOException;
 
     /**
-     * Opens a file for reading what the disk holds, whatever the operating system keeps of it in memory: after a force that
-     * failed the two may differ. What was written and not forced is on the disk before it is read.
+     * Opens a file for direct reads, which bypass the page cache. After a failed fsync, the cache and the disk may
+     * differ. Data that was written but not synced reaches the disk before it is read.
      *
-     * @param name its name
-     * @return the file, to be read only; null if this cannot be done here
+     * @param name the file name
+     * @return the read-only file, or null if direct reads are not supported
      * @throws IOException if the file cannot be opened at all
      */
     @Nullable
     DiskFile openPastCache(String name) throws IOException;
 
     /**
-     * Makes a file fast to write for whoever forces each write, goes on where the last one ended, and does nothing else
-     * with it.
+     * Optimizes a file for a caller that only writes sequentially and syncs every write.
      *
-     * @param name its name
-     * @param open the file, of its full size, with all that was written to it forced
-     * @return that file; or another, which takes its place, and then that one is closed
-     * @throws IOException if that failed; the file that was given may be closed then
+     * @param name the file name
+     * @param open the open file, at its full size, with all earlier writes synced
+     * @return the given file, or a replacement, in which case the given file has been closed
+     * @throws IOException if an I/O error occurs; the given file may then be closed
      */
     default DiskFile forJournal(String name, DiskFile open) throws IOException {
         return open;
     }
 
     /**
-     * Gives a file another name; what had that name before is replaced. One step: afterwards it is done or it is not.
+     * Atomically renames a file, replacing any file that has the new name.
      *
      * @param from the old name
      * @param to the new name
-     * @throws IOException if that failed
+     * @throws IOException if an I/O error occurs
      */
     void rename(String from, String to) throws IOException;
 
@@ -96,47 +95,47 @@ public interface Disk {
     void syncDirectory() throws IOException;
 
     /**
-     * Takes the directory for this process and this storage.
+     * Locks the directory for this process and this storage.
      *
-     * @param name the file that stands for the lock; made if it does not exist, never removed
-     * @return what releases the lock, or null if someone else holds it
-     * @throws IOException if that cannot be found out
+     * @param name the lock file, which is created if missing and never removed
+     * @return a handle that releases the lock, or null if the lock is already held
+     * @throws IOException if the state of the lock cannot be determined
      */
     @Nullable
     Closeable lock(String name) throws IOException;
 
     /**
-     * Says whether somebody has taken the directory; changes nothing, not even for a moment longer than the look.
+     * Checks whether the directory is locked. The check has no effect that outlasts the call.
      *
-     * @param name the file that stands for the lock
-     * @return whether it is locked
-     * @throws IOException if that cannot be found out
+     * @param name the lock file
+     * @return whether the directory is locked
+     * @throws IOException if the state of the lock cannot be determined
      */
     boolean isLocked(String name) throws IOException;
 
     /**
-     * Finds out how much can still be written. A system call: not for each record.
+     * Returns the free space. This is a system call, so do not call it for each record.
      *
-     * @return how many bytes this process can still write in the directory, as far as the file system tells (a quota may not
-     *     show); {@link Long#MAX_VALUE} if there is no end to them
-     * @throws IOException if that cannot be found out
+     * @return the number of bytes that this process can still write in the directory, as reported by the file system (a
+     *     quota may not be reflected), or {@link Long#MAX_VALUE} if unlimited
+     * @throws IOException if the free space cannot be determined
      */
     long usableBytes() throws IOException;
 
     /**
-     * Finds out how large the file system is that holds the directory, whoever uses it.
+     * Returns the total size of the file system that holds the directory, including space used by others.
      *
-     * @return its size in bytes; {@link Long#MAX_VALUE} if there is no end to it or nobody knows
-     * @throws IOException if that cannot be found out
+     * @return the size in bytes, or {@link Long#MAX_VALUE} if unlimited or unknown
+     * @throws IOException if the size cannot be determined
      */
     default long volumeBytes() throws IOException {
         return Long.MAX_VALUE;
     }
 
     /**
-     * Says where a file is, for messages.
+     * Describes the location of a file, for use in messages.
      *
-     * @param name its name
+     * @param name the file name
      * @return its path
      */
     String describe(String name);

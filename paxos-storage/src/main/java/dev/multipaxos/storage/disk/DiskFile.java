@@ -5,55 +5,53 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 
 /**
- * An open file. One thread uses it; another that wants to read the same file opens it again, so that an interrupt of that
- * thread, which closes its channel, cannot close the writer's.
+ * An open file, used by one thread. Another thread that reads the same file opens it again, so that an interrupt of the
+ * reader, which closes its channel, cannot close the writer's channel.
  */
 public interface DiskFile extends Closeable {
 
     /**
-     * Measures the file.
+     * Returns the size of the file.
      *
-     * @return its size in bytes
-     * @throws IOException if that failed
+     * @return the size in bytes
+     * @throws IOException if an I/O error occurs
      */
     long size() throws IOException;
 
     /**
-     * Reads some bytes; perhaps fewer than there is room for.
+     * Reads bytes into a buffer, possibly fewer than it has space for.
      *
-     * @param target where they go
-     * @param position the place in the file
-     * @return how many were read, or -1 at the end of the file
-     * @throws IOException if that failed
+     * @param target the destination buffer
+     * @param position the file offset to read from
+     * @return the number of bytes read, or -1 at the end of the file
+     * @throws IOException if an I/O error occurs
      */
     int read(ByteBuffer target, long position) throws IOException;
 
     /**
-     * Writes some of the bytes of several buffers, in order, one behind the other; perhaps not all. The positions of the
-     * buffers say how far it came.
+     * Writes the buffers consecutively, possibly only in part. The buffers' positions advance by the bytes written.
      *
      * @param sources the buffers
-     * @param position the place in the file of the first byte
-     * @return how many bytes were written
-     * @throws IOException if that failed; what was written then is unknown
+     * @param position the file offset of the first byte
+     * @return the number of bytes written
+     * @throws IOException if an I/O error occurs; it is then unknown which bytes were written
      */
     long write(ByteBuffer[] sources, long position) throws IOException;
 
     /**
-     * Cuts the file off.
+     * Truncates the file.
      *
-     * @param size what is left, in bytes
-     * @throws IOException if that failed
+     * @param size the new size in bytes
+     * @throws IOException if an I/O error occurs
      */
     void truncate(long size) throws IOException;
 
     /**
-     * Makes what was written durable.
+     * Makes all earlier writes durable (fsync).
      *
-     * @param metadata true if everything the file system knows of the file must be durable too, false if the bytes and the
-     *     size suffice
-     * @throws IOException if that failed; then nothing is known about the bytes written since the last force, and another
-     *     force that succeeds says nothing about them
+     * @param metadata true if all file metadata must be durable too, false if the content and the size suffice
+     * @throws IOException if the sync fails; the bytes written since the last sync are then in an unknown state, even
+     *     if a later sync succeeds
      */
     void force(boolean metadata) throws IOException;
 }

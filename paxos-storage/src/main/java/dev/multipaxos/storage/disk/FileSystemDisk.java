@@ -17,33 +17,37 @@ import java.util.function.ToLongFunction;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** A directory of the operating system, through {@link FileChannel}. Nothing is mapped: an I/O error must be an exception. */
+/**
+ * A file system directory, accessed through {@link FileChannel}. No file is memory-mapped, because an I/O error must
+ * surface as an exception.
+ */
 public final class FileSystemDisk implements Disk {
 
-    /** A larger piece would make the JDK keep a direct buffer of that size for each thread. */
+    /** A larger read would make the JDK keep a direct buffer of that size for each thread. */
     private static final int PIECE_BYTES = 256 * 1024;
 
     /**
-     * With the real path behind it the name of a system property that is there while this process has a directory locked. A lock of the
-     * operating system does not hold inside one process, and closing any channel to the lock file drops it: so a second attempt must not
-     * even open the file. Properties are what all class loaders share; two of them may have loaded this class.
+     * This prefix plus the real path names a system property that is set while this process has a directory locked. An
+     * operating system lock does not exclude the same process, and closing any channel to the lock file releases it, so
+     * a second attempt must not even open the file. A system property is used because two class loaders may have loaded
+     * this class.
      */
     private static final String LOCKED = "dev.multipaxos.storage.locked:";
 
-    /** Channels that must not be closed, nor collected, while the process lives: see {@link #isTaken}. */
+    /** Channels that must not be closed or garbage collected while the process runs. See {@link #isTaken}. */
     private static final List<FileChannel> KEPT = new ArrayList<>();
 
     private final Path directory;
 
-    /** Null until it is needed; to find out, the table of mounts has to be read. */
+    /** Null until first needed, because computing it reads the mount table. */
     private @Nullable Boolean suitsDirectWrites; // guarded by this
 
-    private @Nullable DirectWrites journal; // the last one; guarded by this
+    private @Nullable DirectWrites journal; // the file opened last; guarded by this
 
     /**
-     * Stands for a directory; touches nothing yet.
+     * Creates a disk for a directory without accessing the file system.
      *
-     * @param directory the directory, which may not exist yet
+     * @param directory the directory, which need not exist yet
      */
     public FileSystemDisk(Path directory) {
         this.directory = directory.toAbsolutePath();
@@ -56,7 +60,7 @@ public final class FileSystemDisk implements Disk {
             missing.add(0, path);
         }
         for (Path path : missing) {
-            Files.createDirectories(path); // another process may be making the same one
+            Files.createDirectories(path); // another process may be creating the same directory
             Path parent = path.getParent();
             if (parent != null) {
                 syncDirectory(parent);
@@ -132,7 +136,7 @@ public final class FileSystemDisk implements Disk {
         syncDirectory(directory);
     }
 
-    /** Windows, which has no POSIX attributes, opens no directory; its file systems keep a journal of names themselves. */
+    /** Windows (no POSIX attributes) cannot open a directory. Its file systems journal name changes themselves. */
     private static void syncDirectory(Path path) throws IOException {
         if (path.getFileSystem().supportedFileAttributeViews().contains("posix")) {
             try (FileChannel channel = FileChannel.open(path, StandardOpenOption.READ)) {
@@ -166,15 +170,17 @@ public final class FileSystemDisk implements Disk {
         return held == null ? null : () -> release(mark, held);
     }
 
-    /** Locks a file, or finds that somebody else has done so; then, or if it fails, the channel is done with. */
+    /**
+     * Tries to lock a file and returns true if it was already locked. Then, or on failure, the channel is disposed of.
+     */
     private static boolean isTaken(FileChannel channel, boolean shared) throws IOException {
         boolean done = false;
         try {
             done = channel.tryLock(0, Long.MAX_VALUE, shared) != null;
             return !done;
         } catch (OverlappingFileLockException e) {
-            // Held by this process, though the mark is gone or another version holds it: closing our channel would drop
-            // its lock.
+            // This process holds the lock, although the property is gone or another library version acquired it.
+            // Closing our channel would release that lock.
             synchronized (KEPT) {
                 KEPT.add(channel);
             }
@@ -197,7 +203,7 @@ public final class FileSystemDisk implements Disk {
             return false;
         }
         FileChannel channel = FileChannel.open(file, StandardOpenOption.READ);
-        if (isTaken(channel, true)) { // shared: it needs no right to write
+        if (isTaken(channel, true)) { // a shared lock needs no write permission
             return true;
         }
         channel.close();
@@ -222,17 +228,17 @@ public final class FileSystemDisk implements Disk {
         return bytes(File::getTotalSpace);
     }
 
-    /** Asks by the path: a {@link java.nio.file.FileStore} is found only where the table of mounts has it, and a chroot has none. */
+    /** Queries by path, because a {@link java.nio.file.FileStore} needs the mount table, which a chroot lacks. */
     private long bytes(ToLongFunction<File> which) throws IOException {
         if (directory.getFileSystem() != FileSystems.getDefault()) {
-            return Long.MAX_VALUE; // in memory, or in another file
+            return Long.MAX_VALUE; // an in-memory or archive file system
         }
         File file = directory.toFile();
         long bytes = which.applyAsLong(file);
         if (bytes == 0 && file.getTotalSpace() == 0) {
             throw new IOException(directory + ": the file system does not say how large it is");
         }
-        return bytes < 0 ? Long.MAX_VALUE : bytes; // more than fits into a long
+        return bytes < 0 ? Long.MAX_VALUE : bytes; // the value overflowed a long
     }
 
     @Override

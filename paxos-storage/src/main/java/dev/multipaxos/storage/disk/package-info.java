@@ -1,4 +1,4 @@
-/** The seam between the journal and the operating system: a simulator puts a disk of its own here. */
+/** The interface between the journal and the operating system, where a simulator can substitute its own disk. */
 @NullMarked
 package dev.multipaxos.storage.disk;
 

@@ -4,138 +4,138 @@ import dev.multipaxos.bytes.Bytes;
 import java.util.List;
 
 /**
- * Is told what is in the directory of a storage, in the order in which it was written: the identity, the manifest, then the
- * journal, segment by segment, then
- * the snapshots; what cannot be read is told as damage, and then what can be read behind it.
+ * Receives the content of a storage directory in the order in which it was written: the identity, the manifest, the
+ * journal segment by segment, and then the snapshots. Unreadable data is reported as corruption, and the visit
+ * continues with the readable data after it.
  */
-@SuppressWarnings("MissingJavadocMethod") // each says what it is told
+@SuppressWarnings("MissingJavadocMethod") // each method's Javadoc describes what it receives
 public interface DirectoryVisitor {
 
     /**
-     * Whose directory it is.
+     * Visits the identity of the directory.
      *
-     * @param node the node
-     * @param storageId the storage
-     * @param foundingRecord what the cluster was founded with, opaque
+     * @param node the node id
+     * @param storageId the storage id
+     * @param foundingRecord the cluster's bootstrap configuration, as opaque bytes
      */
     default void identity(int node, long storageId, Bytes foundingRecord) {}
 
     /**
-     * What the directory should hold.
+     * Visits the manifest, which lists the expected content of the directory.
      *
-     * @param bootCount how often it was opened
-     * @param durable a journal position below which everything was durable when this was written
+     * @param bootCount the number of times the storage was opened
+     * @param durable a journal position below which everything was durable when the manifest was written
      * @param segments the files of the journal, in order
      */
     default void manifest(long bootCount, long durable, List<String> segments) {}
 
     /**
-     * How far a group was trimmed.
+     * Visits the trim point of a group.
      *
      * @param group the group
-     * @param upTo the last slot of which the journal alone does not say any more what was there
+     * @param upTo the last slot that can no longer be recovered from the journal alone
      */
     default void trimmed(int group, long upTo) {}
 
     /**
-     * A segment of the journal; its batches follow.
+     * Visits a journal segment. Its batches follow.
      *
-     * @param file its name
-     * @param bytes its size
+     * @param file the file name
+     * @param bytes the file size
      * @param position the journal position of its first record
      * @param firstBatch the number of its first batch
      */
     default void segment(String file, int bytes, long position, long firstBatch) {}
 
     /**
-     * A batch: what was made durable by one force. Its records follow.
+     * Visits a batch, which is the data made durable by one fsync. Its records follow.
      *
-     * @param file its segment
-     * @param offset where it is in that
-     * @param number its number
-     * @param bytes its size
-     * @param mark the journal position below which everything was durable when it was written
+     * @param file the segment
+     * @param offset the offset in the segment
+     * @param number the batch number
+     * @param bytes the batch size
+     * @param mark the journal position below which everything was durable when the batch was written
      */
     default void batch(String file, long offset, long number, long bytes, long mark) {}
 
     /**
-     * What a batch says of a group.
+     * Visits the promise that a batch records for a group.
      *
      * @param group the group
-     * @param round the round of the ballot that it had promised at the end of the batch
+     * @param round the round of the ballot promised at the end of the batch
      * @param node the node of that ballot
      */
     default void promised(int group, long round, int node) {}
 
     /**
-     * A record that was appended.
+     * Visits an appended record.
      *
-     * @param file its segment
-     * @param offset where it is in that
-     * @param group its group
-     * @param kind its kind
+     * @param file the segment
+     * @param offset the offset in the segment
+     * @param group the record's group
+     * @param kind the record's kind
      * @param slotFrom the first slot that it touches, or 0
      * @param slotTo the last slot that it touches, or 0
-     * @param body what was appended
+     * @param body the appended bytes
      */
     default void record(String file, long offset, int group, int kind, long slotFrom, long slotTo, Bytes body) {}
 
     /**
-     * A record of which only this can be read, since its key is not there. Told in place of {@link #record}.
+     * Visits a record whose body cannot be read because its key is unavailable. Called instead of {@link #record}.
      *
-     * @param file its segment
-     * @param offset where it is in that
-     * @param group its group
-     * @param kind its kind
+     * @param file the segment
+     * @param offset the offset in the segment
+     * @param group the record's group
+     * @param kind the record's kind
      * @param slotFrom the first slot that it touches, or 0
      * @param slotTo the last slot that it touches, or 0
-     * @param bodyBytes the size of what was appended
+     * @param bodyBytes the number of appended bytes
      * @param keyId the id of the key
      */
     default void encryptedRecord(
             String file, long offset, int group, int kind, long slotFrom, long slotTo, int bodyBytes, String keyId) {}
 
     /**
-     * A segment or snapshot needs a key. Told behind the file, once for each key.
+     * Reports that a segment or snapshot needs a key. Called after the file, once for each key.
      *
-     * @param file its name
+     * @param file the file name
      * @param keyId the id of the key
      */
     default void encrypted(String file, String keyId) {}
 
     /**
-     * The end of a segment's records.
+     * Visits the end of a segment's records.
      *
-     * @param file its name
-     * @param end where they end
-     * @param tail how many bytes follow of a write that was not finished, and that the next start removes; mostly 0
+     * @param file the file name
+     * @param end the offset at which the records end
+     * @param tail the number of following bytes from an unfinished write, which the next start removes; usually 0
      */
     default void end(String file, long end, long tail) {}
 
     /**
-     * A snapshot.
+     * Visits a snapshot.
      *
-     * @param file its name
-     * @param group its group
-     * @param slot the last slot whose effects are in it
+     * @param file the file name
+     * @param group the snapshot's group
+     * @param slot the last slot whose effects it includes
      * @param bytes the size of its content
      */
     default void snapshot(String file, int group, long slot, long bytes) {}
 
     /**
-     * A file that is none of these.
+     * Visits a file of any other kind.
      *
-     * @param file its name
-     * @param bytes its size
+     * @param file the file name
+     * @param bytes the file size
      */
     default void other(String file, long bytes) {}
 
     /**
-     * Something is missing, or is not what was written.
+     * Reports missing or corrupt data.
      *
-     * @param file where
-     * @param offset where in that
-     * @param what what is wrong
+     * @param file the affected file
+     * @param offset the offset in the file
+     * @param what a description of the problem
      */
     void damage(String file, long offset, String what);
 }

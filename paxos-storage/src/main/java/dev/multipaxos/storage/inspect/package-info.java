@@ -1,4 +1,4 @@
-/** What a tool learns of a directory without changing it. */
+/** Read-only inspection of a storage directory, for tools. */
 @NullMarked
 package dev.multipaxos.storage.inspect;
 

@@ -20,12 +20,12 @@ import java.util.function.IntPredicate;
 import java.util.function.Predicate;
 
 /**
- * A node that greets with its number, admits whoever greets with a number, 0 being a client's, and writes down all that happens
- * and what must not. Waiting is done on its monitor, which every event notifies.
+ * A test node that sends its id in the handshake, admits any peer that does the same (0 means a client), and records
+ * all events and contract violations. Tests wait on its monitor, which every event notifies.
  */
 final class ContractNode implements Receiver {
 
-    /** Something that happened: to a peer or a client, by its number. */
+    /** An event, with the id of the peer or client that it concerns. */
     record Event(String what, long who, Bytes frame) {}
 
     static final String CONNECTED = "connected";
@@ -80,12 +80,12 @@ final class ContractNode implements Receiver {
         return Bytes.utf8("node " + id);
     }
 
-    /** Judges by this whom it lets stay, from now on. */
+    /** Sets the predicate that decides which nodes are admitted from now on. */
     void admit(IntPredicate nodes) {
         admits = nodes;
     }
 
-    /** Says this to whom it does not let stay, from now on: something that {@link #isDeclining}. */
+    /** Sets the response sent to rejected nodes from now on. It must satisfy {@link #isDeclining}. */
     void declineWith(Bytes answer) {
         declining = answer;
     }
@@ -94,7 +94,7 @@ final class ContractNode implements Receiver {
         return hello.toUtf8().startsWith("no: ");
     }
 
-    /** Does not return from the frame that comes next, until {@link #goOn}. */
+    /** Blocks the handler of the next frame until {@link #goOn} is called. */
     void stall() {
         stall = new CountDownLatch(1);
     }
@@ -103,14 +103,14 @@ final class ContractNode implements Receiver {
         stall.countDown();
     }
 
-    /** Waits for a thing, not for a time: the limit only ends a test that fails. */
+    /** Waits for a condition. The timeout serves only to end a failing test. */
     void await(String sentence, BooleanSupplier condition) {
         if (!comes(condition, patience)) {
             fail(sentence + ": waited in vain at node " + id + "; " + last());
         }
     }
 
-    /** Sends until something is there: frames may be lost. */
+    /** Resends until the condition holds, because frames may be lost. */
     void awaitResending(String sentence, Runnable resend, BooleanSupplier condition) {
         long deadline = System.nanoTime() + patience.toNanos();
         do {
@@ -130,7 +130,7 @@ final class ContractNode implements Receiver {
                 return false;
             }
             try {
-                wait(Math.min(left / 1_000_000 + 1, 20)); // the condition may look at other nodes too
+                wait(Math.min(left / 1_000_000 + 1, 20)); // the condition may depend on other nodes too
             } catch (InterruptedException e) {
                 throw new AssertionError(e);
             }
@@ -142,7 +142,7 @@ final class ContractNode implements Receiver {
         return "what happened last: " + events.subList(Math.max(0, events.size() - 10), events.size());
     }
 
-    /** Asks an address, as node 0. {@return the number of the question, which its answer has, too} */
+    /** Sends a request to an address as node 0, and returns the number under which its outcome is recorded. */
     long ask(String address, Bytes question) {
         long number;
         synchronized (this) {
@@ -168,13 +168,13 @@ final class ContractNode implements Receiver {
         leave("question " + question);
     }
 
-    /** Waits until there is no answer. {@return why} */
+    /** Waits until a request fails, and returns the reason. */
     String awaitFailure(String sentence, long question) {
         await(sentence, () -> has(NO_ANSWER, question));
         return frames(NO_ANSWER, question).get(0).toUtf8();
     }
 
-    // ---- what was written down
+    // ---- recorded events
 
     synchronized List<Event> events(Predicate<Event> which) {
         return events.stream().filter(which).toList();
@@ -200,7 +200,7 @@ final class ContractNode implements Receiver {
         broken.add(sentence);
     }
 
-    /** Fails if the transport has broken a sentence that holds at all times. */
+    /** Fails if the transport has violated an invariant of the contract. */
     synchronized void assertNothingBroken() {
         for (long question = 1; question <= questions; question++) {
             assertEquals(
@@ -211,7 +211,7 @@ final class ContractNode implements Receiver {
         assertEquals(List.of(), broken, "at node " + id);
     }
 
-    // ---- what the transport says
+    // ---- callbacks from the transport
 
     private synchronized void enter(String connection) {
         if (closed) {

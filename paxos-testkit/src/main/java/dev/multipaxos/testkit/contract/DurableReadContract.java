@@ -21,7 +21,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** The half of {@link DurableStorageContract} that reads; extend that one. */
+/** The read tests of {@link DurableStorageContract}. Extend that class instead of this one. */
 @Timeout(120)
 public abstract class DurableReadContract {
 
@@ -31,16 +31,16 @@ public abstract class DurableReadContract {
     DurableReadContract() {}
 
     /**
-     * Makes an empty place, another one at each call.
+     * Creates a new, empty storage location on each call.
      *
-     * @return the place
-     * @throws Exception if it cannot be made
+     * @return the location
+     * @throws Exception if it cannot be created
      */
     protected abstract StoragePlace newPlace() throws Exception;
 
     /**
-     * Says how large the largest record of these tests is, head and body; 4 MiB unless it is overridden. A node needs its limit
-     * for a value and some hundred bytes more.
+     * Returns the size of the largest record in these tests, head and body together. The default is 4 MiB. A node needs
+     * its value size limit plus a few hundred bytes.
      *
      * @return the size in bytes, at least 64 KiB
      */
@@ -145,7 +145,7 @@ public abstract class DurableReadContract {
         }
     }
 
-    /** Reads as a node does that sends a follower what it lacks: goes on behind what the last read has found. */
+    /** Reads like a node that catches up a follower: each read continues after the last slot of the previous one. */
     private static Map<Long, StoredRecord> readThrough(Started started, long first, long last, long maxBytes)
             throws Exception {
         Map<Long, StoredRecord> latest = new TreeMap<>();
@@ -224,7 +224,7 @@ public abstract class DurableReadContract {
                                 reads.incrementAndGet();
                             }
                         }
-                    } catch (Throwable thrown) { // handed to the test
+                    } catch (Throwable thrown) { // rethrown on the test thread
                         failure.set(thrown);
                     }
                 },

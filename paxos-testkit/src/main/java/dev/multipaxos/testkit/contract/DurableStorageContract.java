@@ -28,8 +28,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * What {@link DurableStorage} promises of writing and of getting back what was written, as tests; {@link
- * DurableReadContract} and {@link DurableTrimContract}, which this extends, have what it promises of reading and of letting go. Extend it to hold a storage of your own to it:
+ * Tests the write and recovery guarantees of {@link DurableStorage}. Its superclasses {@link DurableReadContract} and
+ * {@link DurableTrimContract} test reading and trimming. Extend this class to verify your own storage:
  *
  * <pre>{@code
  * class MyStorageTest extends DurableStorageContract {
@@ -46,21 +46,20 @@ import org.junit.jupiter.api.Timeout;
  * }
  * }</pre>
  *
- * <p>A place that can lose its power says how in {@link StoragePlace#crash}, and one whose device can fail in {@link
- * StoragePlace#breakDevice};
- * where they do not, the tests that need it are reported as aborted. Each failure begins with the sentence of the contract that was
- * broken.
+ * <p>Override {@link StoragePlace#crash} to simulate a power loss and {@link StoragePlace#breakDevice} to simulate a
+ * device failure. Otherwise the tests that need them are reported as aborted. Each failure message begins with the rule
+ * of the contract that was violated.
  */
 @Timeout(120)
 public abstract class DurableStorageContract extends DurableTrimContract {
 
-    /** Crashes are drawn by chance: each test with crashes does it so often. */
+    /** The number of repetitions of each crash test, because the effect of a crash is random. */
     private static final int CRASHES = 20;
 
-    /** For subclasses. */
+    /** Creates the test suite. */
     protected DurableStorageContract() {}
 
-    // ---- whose it is ----
+    // ---- identity ----
 
     @Test
     void an_empty_storage_is_formatted_when_it_is_opened_and_found_again_afterwards() throws Exception {
@@ -189,7 +188,7 @@ public abstract class DurableStorageContract extends DurableTrimContract {
         assertEquals(2, again.identity().bootCount(), "open: when it is refused, nothing was changed");
     }
 
-    // ---- what was written ----
+    // ---- written records ----
 
     @Test
     void records_come_back_as_they_were_written_in_the_order_in_which_they_were_appended() throws Exception {
@@ -223,7 +222,7 @@ public abstract class DurableStorageContract extends DurableTrimContract {
                         first.storage(), record.inLargerArray(0, head), record.inLargerArray(head, bytes - head));
                 written.add(record);
                 if (bytes == recordBytesMax()) {
-                    break; // once is enough of these
+                    break; // one record of the maximum size is enough
                 }
             }
             first.storage().sync();
@@ -303,7 +302,7 @@ public abstract class DurableStorageContract extends DurableTrimContract {
                 "RecordVisitor: what it throws, the caller lets through: its text is lost in " + thrown);
     }
 
-    // ---- what is durable ----
+    // ---- durability ----
 
     @Test
     void what_was_synced_is_there_after_a_close_and_the_rest_is_lost_from_the_end_only() throws Exception {
@@ -417,7 +416,7 @@ public abstract class DurableStorageContract extends DurableTrimContract {
         assertSame(written, bench.restart(first, place).replayed(), "idle: leaves a mark, and no record");
     }
 
-    // ---- errors and the end ----
+    // ---- errors and closing ----
 
     @Test
     void after_a_failure_every_call_throws_the_same_and_nothing_more_becomes_durable() throws Exception {

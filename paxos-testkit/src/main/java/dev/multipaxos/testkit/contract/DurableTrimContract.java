@@ -15,7 +15,7 @@ import java.util.List;
 import java.util.function.Predicate;
 import org.junit.jupiter.api.Test;
 
-/** The part of {@link DurableStorageContract} that trims; extend that one. */
+/** The trim tests of {@link DurableStorageContract}. Extend that class instead of this one. */
 public abstract class DurableTrimContract extends DurableReadContract {
     private static final int RECORD_BYTES = 4_000;
     private static final int BATCH_RECORDS = 20;
@@ -23,7 +23,7 @@ public abstract class DurableTrimContract extends DurableReadContract {
     DurableTrimContract() {}
 
     /**
-     * Says how much of a journal may stay though all of it is obsolete: the size of a segment, 256 KiB unless it is overridden.
+     * Returns the segment size, which is how much of a fully obsolete journal may remain. The default is 256 KiB.
      *
      * @return the size in bytes
      */
@@ -31,7 +31,7 @@ public abstract class DurableTrimContract extends DurableReadContract {
         return 256 * 1024;
     }
 
-    /** Writes a journal of several segments: records of a group for some slots, one each, and in each batch one that touches none. */
+    /** Writes several segments for a group: one record per slot, plus one record per batch that touches no slot. */
     private List<StoredRecord> write(Started started, int group, long slotFrom) throws Exception {
         List<StoredRecord> written = new ArrayList<>();
         long batches = 4L * segmentBytesMax() / (RECORD_BYTES * BATCH_RECORDS) + 1;
@@ -47,7 +47,7 @@ public abstract class DurableTrimContract extends DurableReadContract {
         return written;
     }
 
-    /** Says again what touches no slot. */
+    /** Appends the records that touch no slot again. */
     private static List<StoredRecord> restate(Started started, int group) throws Exception {
         List<StoredRecord> restated = List.of(
                 StoredRecord.of(group, 1, 60).over(0, 0),
@@ -60,7 +60,7 @@ public abstract class DurableTrimContract extends DurableReadContract {
         return records.get(records.size() - 1).slotTo();
     }
 
-    /** What must be there is there, what was found was written, and the order is the one in which it was. */
+    /** Asserts that all needed records were found, and that all records found were written, in the same order. */
     private static void assertLeft(
             List<StoredRecord> written, Predicate<StoredRecord> needed, List<StoredRecord> found, String sentence) {
         List<StoredRecord> rest = new ArrayList<>(found);
@@ -115,7 +115,7 @@ public abstract class DurableTrimContract extends DurableReadContract {
         StoragePlace place = newPlace();
         Started started = bench.start(place);
         List<StoredRecord> written = write(started, GROUP, 1);
-        started.read(GROUP, 1, 10, Long.MAX_VALUE); // whoever reads has what is going open
+        started.read(GROUP, 1, 10, Long.MAX_VALUE); // the reader now has a segment open that will be removed
         long from = started.storage().durablePosition();
         restate(started, GROUP);
         started.storage().trim(GROUP, last(written), from, 0);
@@ -191,7 +191,7 @@ public abstract class DurableTrimContract extends DurableReadContract {
             List<StoredRecord> found = bench.restart(started, place).replayed();
             long bytes = 0;
             for (StoredRecord record : found) {
-                bytes += record.body().length() + 300; // more than what a storage adds to one
+                bytes += record.body().length() + 300; // more than a storage's overhead per record
             }
             assertTrue(
                     found.size() == written.size() || bytes >= keepBytes,
@@ -262,7 +262,7 @@ public abstract class DurableTrimContract extends DurableReadContract {
         assertEquals(0, storage.trimmedUpTo(GROUP), "trim: when it is refused, nothing was changed");
     }
 
-    // ---- many groups at once
+    // ---- trimming many groups in one call
 
     private void assertShort(List<StoredRecord> found, String sentence) {
         long bytes = found.stream().mapToLong(record -> record.body().length()).sum();

@@ -35,30 +35,30 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * What {@link SnapshotStore} promises, as tests. Extend it beside {@link DurableStorageContract}, with the same places, to hold the
- * snapshots of a storage of your own to it.
+ * Tests the guarantees of {@link SnapshotStore}. To verify the snapshots of your own storage, extend this class in
+ * addition to {@link DurableStorageContract}, with the same storage locations.
  *
- * <p>Some tests need a place that loses its power ({@link StoragePlace#crash}), that fails while a snapshot is written ({@link
- * StoragePlace#failNextSnapshot}) or damages one ({@link StoragePlace#damageSnapshot}); where a place cannot, they are reported
- * as aborted. Each failure begins with the sentence of the contract that was broken.
+ * <p>Some tests need a location that can simulate a power loss ({@link StoragePlace#crash}), a failed snapshot write
+ * ({@link StoragePlace#failNextSnapshot}) or corruption ({@link StoragePlace#damageSnapshot}). If it cannot, they are
+ * reported as aborted. Each failure message begins with the rule of the contract that was violated.
  */
 @Timeout(120)
 public abstract class SnapshotStoreContract {
     private static final int[] SIZES = {0, 1, 511, 4096, 65_535, 65_536, 65_537, 131_072, 300_001, 5_000_000};
 
-    /** Crashes are drawn by chance: each test with crashes does it so often. */
+    /** The number of repetitions of each crash test, because the effect of a crash is random. */
     private static final int CRASHES = 20;
 
     private final StorageBench bench = new StorageBench();
 
-    /** For subclasses. */
+    /** Creates the test suite. */
     protected SnapshotStoreContract() {}
 
     /**
-     * Makes an empty place.
+     * Creates an empty storage location.
      *
-     * @return the place; no storage was ever opened over it
-     * @throws Exception if it cannot be made
+     * @return a location in which no storage was ever opened
+     * @throws Exception if it cannot be created
      */
     protected abstract StoragePlace newPlace() throws Exception;
 
@@ -124,7 +124,7 @@ public abstract class SnapshotStoreContract {
         assertEquals(-1, Arrays.mismatch(expected, found), sentence + ": the first byte that is wrong");
     }
 
-    // ---- what was written ----
+    // ---- content ----
 
     @Test
     void a_snapshot_of_any_size_comes_back_as_it_was_written_also_in_the_next_life() throws Exception {
@@ -185,7 +185,7 @@ public abstract class SnapshotStoreContract {
                 "Id: says what is in a snapshot, not where it is, so that a copy is known to be one");
     }
 
-    // ---- when it exists ----
+    // ---- visibility and lifetime ----
 
     @Test
     void there_is_none_before_the_first_is_committed() throws Exception {
@@ -283,7 +283,7 @@ public abstract class SnapshotStoreContract {
         }
     }
 
-    // ---- what goes wrong ----
+    // ---- failures ----
 
     @Test
     void a_crash_leaves_the_old_one_or_the_new_one_whole() throws Exception {

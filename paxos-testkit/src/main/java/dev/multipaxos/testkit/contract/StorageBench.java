@@ -19,7 +19,7 @@ final class StorageBench {
     static final int GROUP = 1;
     static final int OTHER_GROUP = 2;
 
-    /** A storage that is ready for work. */
+    /** A storage that has been opened and replayed. */
     record Started(DurableStorage storage, Identity identity, List<StoredRecord> replayed) {
 
         void append(List<StoredRecord> records) throws StorageException {
@@ -33,7 +33,7 @@ final class StorageBench {
             storage.sync();
         }
 
-        /** What a read has found, and the last slot of which it was all. */
+        /** The records that a read found, and the last slot that it covered completely. */
         record Read(List<StoredRecord> found, long readTo) {}
 
         Read read(int group, long slotFrom, long slotTo, long maxBytes) throws StorageException {
@@ -52,14 +52,14 @@ final class StorageBench {
         return new Started(storage, identity, replay(storage));
     }
 
-    /** Starts, and aborts the test if the storage is for single nodes only. */
+    /** Starts a storage, and aborts the test if the storage does not support many groups. */
     Started startForHost(StoragePlace place) throws Exception {
         Started started = start(place);
         assumeTrue(started.storage().trimsGroups(), "this storage does not trim many groups at once");
         return started;
     }
 
-    /** {@return a storage that is open, its journal not replayed} */
+    /** {@return an open storage whose journal has not been replayed} */
     DurableStorage opened(StoragePlace place) throws Exception {
         DurableStorage storage = place.storage();
         opened.add(storage);
@@ -67,16 +67,16 @@ final class StorageBench {
         return storage;
     }
 
-    /** Closes what was started, and starts again what the place holds. */
+    /** Closes a storage and starts a new one in the same location. */
     Started restart(Started before, StoragePlace place) throws Exception {
         before.storage().close();
         return start(place);
     }
 
-    /** Loses the power: what was started is left as it is, as by a process that is no more. */
+    /** Simulates a power loss and starts a new storage. The old one is not closed, as if its process had died. */
     Started crash(Started before, StoragePlace place) throws Exception {
         place.crash();
-        opened.remove(before.storage()); // behind the crash: where the place has none, it is closed like the others
+        opened.remove(before.storage()); // only after the crash: if the test aborts there, the storage is still closed
         return start(place);
     }
 

@@ -3,59 +3,60 @@ package dev.multipaxos.testkit.contract;
 import dev.multipaxos.spi.DurableStorage;
 import org.junit.jupiter.api.Assumptions;
 
-/** Where a storage keeps what outlives it, such as a directory; see {@link DurableStorageContract}. */
+/** The location of a storage's persistent data, such as a directory. See {@link DurableStorageContract}. */
 @FunctionalInterface
 public interface StoragePlace {
     /**
-     * Makes a storage over what the place holds, or finds the one that is the place itself.
+     * Creates a storage over the data in this location, or returns the storage that is itself the location.
      *
      * @return a storage, not opened by this call
-     * @throws Exception if it cannot be made
+     * @throws Exception if it cannot be created
      */
     DurableStorage storage() throws Exception;
 
     /**
-     * Loses the power: whoever uses the place is gone without a close, and any part of what was not synced may be lost.
+     * Simulates a power loss. The open storage is abandoned without being closed, and any unsynced data may be lost.
      *
-     * @throws Exception if that cannot be done
+     * @throws Exception if the fault cannot be injected
      */
     default void crash() throws Exception {
         Assumptions.abort("this place cannot lose its power");
     }
 
     /**
-     * Makes what the open storage writes to fail: its next {@code sync} throws, or the {@code append} before it.
+     * Makes the device of the open storage fail, so that its next {@code sync}, or the {@code append} before it,
+     * throws.
      *
-     * @throws Exception if that cannot be done
+     * @throws Exception if the fault cannot be injected
      */
     default void breakDevice() throws Exception {
         Assumptions.abort("this place has no device that can be made to fail");
     }
 
     /**
-     * Makes the next write of a snapshot in the open storage fail, or its commit, and nothing after that.
+     * Makes the next snapshot write or commit in the open storage fail. Later ones succeed.
      *
-     * @throws Exception if that cannot be done
+     * @throws Exception if the fault cannot be injected
      */
     default void failNextSnapshot() throws Exception {
         Assumptions.abort("this place has no snapshots that can be made to fail");
     }
 
     /**
-     * Makes reads of the content of snapshots fail from now on in the open storage, or succeed again; what they read is not changed.
+     * Makes reads of snapshot content in the open storage fail, or succeed again. The stored data does not change.
      *
-     * @param fail whether they fail
-     * @throws Exception if that cannot be done
+     * @param fail whether reads fail from now on
+     * @throws Exception if the fault cannot be injected
      */
     default void failSnapshotReads(boolean fail) throws Exception {
         Assumptions.abort("this place has no snapshots that can be made unreadable for a while");
     }
 
     /**
-     * Changes some of the content of a group's snapshots behind the open storage's back.
+     * Corrupts part of the content of a group's snapshots without notifying the open storage.
      *
      * @param group the group
-     * @throws Exception if that cannot be done
+     * @throws Exception if the fault cannot be injected
      */
     default void damageSnapshot(int group) throws Exception {
         Assumptions.abort("this place has no snapshots that can be damaged");

@@ -13,7 +13,7 @@ import java.util.SplittableRandom;
 /** A record as a visitor sees it; its body is a function of its slot, size and version. */
 record StoredRecord(int group, int kind, long slotFrom, long slotTo, Bytes body) {
 
-    /** What the arrays hold in front of and behind the bytes that are handed over. */
+    /** The padding in the backing arrays before and after the bytes passed to the storage. */
     private static final int MARGIN_BYTES = 3;
 
     static StoredRecord of(int group, long slot, int bytes) {
@@ -30,7 +30,7 @@ record StoredRecord(int group, int kind, long slotFrom, long slotTo, Bytes body)
         return new StoredRecord(group, kind, from, to, body);
     }
 
-    /** Appends it in two parts, each in the middle of a larger array, as the parts of a frame are. */
+    /** Appends the record in two parts, each in the middle of a larger array, like the parts of a frame. */
     void appendTo(DurableStorage storage) throws StorageException {
         int cut = body.length() / 3;
         appendTo(storage, inLargerArray(0, cut), inLargerArray(cut, body.length() - cut));
@@ -50,7 +50,7 @@ record StoredRecord(int group, int kind, long slotFrom, long slotTo, Bytes body)
         return slotTo >= from && slotFrom <= to && slotTo > 0;
     }
 
-    /** A visitor that keeps all it gets, body included. */
+    /** Returns a visitor that collects every record, including its body. */
     static DurableStorage.RecordVisitor into(List<StoredRecord> found) {
         return (group, kind, from, to, body) -> found.add(new StoredRecord(group, kind, from, to, body));
     }
@@ -63,13 +63,13 @@ record StoredRecord(int group, int kind, long slotFrom, long slotTo, Bytes body)
         return records;
     }
 
-    /** Compares, and names the first difference only: the lists may be long. */
+    /** Asserts equality and reports only the first difference, because the lists may be long. */
     static void assertSame(List<StoredRecord> expected, List<StoredRecord> found, String sentence) {
         assertPrefix(found, expected, sentence);
         assertEquals(expected.size(), found.size(), sentence + ": the number of records");
     }
 
-    /** The records found are the first of those appended. */
+    /** Asserts that the records found are a prefix of those appended. */
     static void assertPrefix(List<StoredRecord> found, List<StoredRecord> appended, String sentence) {
         for (int i = 0; i < found.size(); i++) {
             if (i >= appended.size()) {

@@ -4,23 +4,22 @@ import dev.multipaxos.bytes.Bytes;
 import java.io.IOException;
 
 /**
- * A client at the other end of a connection, speaking what the transport under test understands; see {@link
- * TransportContract#dialAsClient}.
+ * A client connection that speaks the protocol of the transport under test. See {@link TransportContract#dialAsClient}.
  */
 public interface TransportClient extends AutoCloseable {
 
     /**
-     * Sends a frame, and pushes it.
+     * Sends and flushes a frame.
      *
      * @param frame the frame
-     * @throws IOException if that cannot be done, as when the connection is closed
+     * @throws IOException if the frame cannot be sent, for example because the connection is closed
      */
     void send(Bytes frame) throws IOException;
 
     /**
-     * Closes the connection. Called again, it does nothing.
+     * Closes the connection. Further calls have no effect.
      *
-     * @throws IOException if that cannot be done
+     * @throws IOException if an I/O error occurs
      */
     @Override
     void close() throws IOException;

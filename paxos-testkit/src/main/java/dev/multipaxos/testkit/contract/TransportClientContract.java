@@ -26,11 +26,15 @@ import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** What {@link TransportContract} needs to know, and its half about clients; extend that one. */
+/**
+ * The overridable settings and the client tests of {@link TransportContract}. Extend that class instead of this one.
+ */
 @Timeout(120)
 public abstract class TransportClientContract {
 
-    /** How many bytes may wait for a peer or a client that takes nothing; more is no bounded memory. */
+    /**
+     * The maximum number of bytes queued for a peer or client that does not read. More counts as unbounded memory use.
+     */
     static final long QUEUED_BYTES_MAX = 256L << 20;
 
     private final List<ContractNode> nodes = new ArrayList<>();
@@ -41,36 +45,36 @@ public abstract class TransportClientContract {
     // ---- for subclasses
 
     /**
-     * Makes a transport.
+     * Creates a transport.
      *
-     * @param node the node that it is for
-     * @return a transport, not started, that can reach the others made in the same test
-     * @throws Exception if it cannot be made
+     * @param node the id of the node that will use it
+     * @return an unstarted transport that can reach the others created in the same test
+     * @throws Exception if it cannot be created
      */
     protected abstract Transport newTransport(int node) throws Exception;
 
     /**
-     * Says where to listen.
+     * Returns the address to listen on.
      *
      * @param port the port, or 0 for any free one
-     * @return what {@link Transport#start} is given
+     * @return the address to pass to {@link Transport#start}
      */
     protected String bind(int port) {
         return "127.0.0.1:" + port;
     }
 
     /**
-     * Says where a node can be reached.
+     * Returns the address at which a node can be reached.
      *
-     * @param port what its {@link Transport#start} has returned
-     * @return what {@link Transport#connect} is given
+     * @param port the port returned by the node's {@link Transport#start}
+     * @return the address to pass to {@link Transport#connect}
      */
     protected String address(int port) {
         return "127.0.0.1:" + port;
     }
 
     /**
-     * Says how large the largest frame of these tests is; 1 MiB unless it is overridden.
+     * Returns the size of the largest frame in these tests. The default is 1 MiB.
      *
      * @return the size in bytes, from 64 KiB to 16 MiB
      */
@@ -79,60 +83,59 @@ public abstract class TransportClientContract {
     }
 
     /**
-     * Says how long to wait for what must come; 20 s unless it is overridden. Only a test that fails waits so long.
+     * Returns the timeout for expected events. The default is 20 s. Only a failing test waits that long.
      *
-     * @return the limit
+     * @return the timeout
      */
     protected Duration patience() {
         return Duration.ofSeconds(20);
     }
 
     /**
-     * Says which threads are not the transport's, though they came into being with it, such as one that a library keeps for the
-     * whole process.
+     * Identifies threads that started with the transport but do not belong to it, such as a library's process-wide
+     * thread.
      *
-     * @param thread a thread that is there after {@link Transport#close} and was not before {@link Transport#start}
-     * @return whether it may be; false unless it is overridden
+     * @param thread a thread that exists after {@link Transport#close} and did not exist before {@link Transport#start}
+     * @return whether the thread may outlive the transport; false by default
      */
     protected boolean mayOutliveClose(Thread thread) {
         return false;
     }
 
     /**
-     * Connects a client. Unless it is overridden, the tests of clients are reported as aborted.
+     * Connects a client. Unless this method is overridden, the client tests are reported as aborted.
      *
-     * @param port what the {@link Transport#start} of the node has returned
+     * @param port the port returned by the node's {@link Transport#start}
      * @param hello the first frame from the client
-     * @param frames gets what the node sends, its hello not included, on any thread; while it does not return, the client reads
-     *     nothing more
-     * @return the connection, not yet admitted; a refusal need not be noticed by it
-     * @throws Exception if it cannot be connected
+     * @param frames receives the node's frames, except its hello, on any thread; while it blocks, the client stops
+     *     reading
+     * @return the connection, not yet admitted; it need not detect a rejection
+     * @throws Exception if the client cannot connect
      */
     protected TransportClient dialAsClient(int port, Bytes hello, Consumer<Bytes> frames) throws Exception {
         return Assumptions.abort("no client speaks to this transport: dialAsClient is not overridden");
     }
 
     /**
-     * Says whether the transport overrides {@link Transport#disconnect}. Unless this is overridden, the tests of it are
-     * reported as aborted.
+     * Returns whether the transport overrides {@link Transport#disconnect}. If not, those tests are reported as
+     * aborted.
      *
-     * @return whether it does; false unless it is overridden
+     * @return whether disconnecting is supported; false by default
      */
     protected boolean canDisconnect() {
         return false;
     }
 
     /**
-     * Says whether the transport overrides {@link Transport#ask}. Unless this is overridden, the tests of it are
-     * reported as aborted.
+     * Returns whether the transport overrides {@link Transport#ask}. If not, those tests are reported as aborted.
      *
-     * @return whether it does; false unless it is overridden
+     * @return whether one-shot requests are supported; false by default
      */
     protected boolean canAsk() {
         return false;
     }
 
-    // ---- bringing up
+    // ---- setup
 
     final ContractNode made(int id) throws Exception {
         ContractNode node = new ContractNode(id, newTransport(id), patience());
@@ -150,7 +153,7 @@ public abstract class TransportClientContract {
         return node;
     }
 
-    /** Admitted by the node, with frames coming into the queue. */
+    /** Connects a client and waits until the node has checked its handshake. */
     private TransportClient client(ContractNode node, Consumer<Bytes> frames) throws Exception {
         int before = node.count(GREETED, 0);
         TransportClient client = dialAsClient(node.port(), ContractNode.greeting(0), frames);
@@ -159,7 +162,7 @@ public abstract class TransportClientContract {
         return client;
     }
 
-    /** The name of the connection on which this frame came. */
+    /** Returns the id of the connection on which the given frame arrived. */
     static long connectionOf(ContractNode node, Bytes frame) {
         node.await(
                 "onClient: a frame from a client that was admitted",
@@ -280,7 +283,7 @@ public abstract class TransportClientContract {
         try (TransportClient refused = client(node, frame -> {})) {
             refused.send(Bytes.utf8("let me in"));
         } catch (IOException e) {
-            // it may notice that it was refused
+            // The client may notice that it was rejected.
         }
         node.admit(who -> true);
         client(node, frame -> {}).send(Bytes.utf8("and me?"));
@@ -315,12 +318,14 @@ public abstract class TransportClientContract {
         node.await("onClientClosed: of a client whose queue is full", () -> node.has(CLIENT_CLOSED, connection));
     }
 
-    /** One who sends. */
+    /** A send operation that returns whether the frame was queued. */
     interface Offer {
         boolean send(Bytes body);
     }
 
-    /** Sends to someone who takes nothing, from a thread of its own, which must neither block nor go on for ever. */
+    /**
+     * Sends from a separate thread to a receiver that does not read. Sending must not block and must eventually fail.
+     */
     final void offerUntilRefused(String sentence, ContractNode from, Offer offer) throws InterruptedException {
         Bytes body = Bytes.wrap(new byte[64 * 1024]);
         long framesMax = QUEUED_BYTES_MAX / body.length();

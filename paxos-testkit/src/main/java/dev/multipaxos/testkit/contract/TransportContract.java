@@ -28,9 +28,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * What {@link Transport} promises, as tests over several nodes in one process; {@link TransportClientContract}, which
- * this extends, has what it promises of clients, and what else can be overridden. Extend it to hold a transport of your
- * own to it:
+ * Tests the guarantees of {@link Transport} with several nodes in one process. Its superclass {@link
+ * TransportClientContract} has the client tests and the other overridable methods. Extend this class to verify your own
+ * transport:
  *
  * <pre>{@code
  * class MyTransportTest extends TransportContract {
@@ -41,16 +41,17 @@ import org.junit.jupiter.api.Timeout;
  * }
  * }</pre>
  *
- * <p>A transport may lose frames: what must arrive is sent again until it does. Let one that dials again with a long back-off do
- * so within a second or two here. Each failure begins with the sentence of the contract that was broken.
+ * <p>A transport may lose frames, so the tests resend a frame until it arrives. If your transport reconnects with a
+ * long backoff, configure it to reconnect within a second or two here. Each failure message begins with the rule of the
+ * contract that was violated.
  */
 @Timeout(120)
 public abstract class TransportContract extends TransportClientContract {
 
-    /** For subclasses. */
+    /** Creates the test suite. */
     protected TransportContract() {}
 
-    // ---- bringing up
+    // ---- setup
 
     private void connect(ContractNode from, ContractNode to) {
         from.transport.connect(to.id, address(to.port()));
@@ -71,7 +72,7 @@ public abstract class TransportContract extends TransportClientContract {
                 () -> to.frames(PEER, from.id).contains(frame));
     }
 
-    /** Connects each with each. */
+    /** Connects every node to every other node. */
     private void connectAll(ContractNode... nodes) {
         for (ContractNode from : nodes) {
             for (ContractNode to : nodes) {
@@ -89,7 +90,7 @@ public abstract class TransportContract extends TransportClientContract {
         }
     }
 
-    /** A set: what was slow to arrive was sent again. */
+    /** Returns the received frames as a set, because slow frames were resent. */
     private static Set<Bytes> heard(ContractNode from, ContractNode to) {
         return new HashSet<>(to.frames(PEER, from.id));
     }
@@ -98,7 +99,7 @@ public abstract class TransportContract extends TransportClientContract {
         return Bytes.utf8(from + " to " + to + ": " + number);
     }
 
-    // ---- the beginning
+    // ---- startup and handshake
 
     @Test
     void a_transport_listens_when_it_is_started_and_dials_nobody() throws Exception {
@@ -330,7 +331,7 @@ public abstract class TransportContract extends TransportClientContract {
             queued = one.transport.send(2, Bytes.wrap(new byte[frameBytesMax()]), Bytes.wrap(new byte[1]));
             one.transport.flush();
         } catch (IllegalArgumentException e) {
-            queued = false; // to be told is better still
+            queued = false; // throwing is also allowed, and even better
         }
         assertFalse(queued, "start: frameBytesMax is the largest frame that is sent");
         deliver("send: after a frame that was refused", one, two, Bytes.utf8("next"));
@@ -439,7 +440,7 @@ public abstract class TransportContract extends TransportClientContract {
         ContractNode one = started(1);
         ContractNode two = started(2);
         connectAll(one, two);
-        Bytes passes = Bytes.wrap(new byte[80 * 1024]); // more than is left where a frame of bulk did not fit
+        Bytes passes = Bytes.wrap(new byte[80 * 1024]); // more than the space left after a bulk frame was rejected
         two.stall();
         deliverBulk("onBulk: a frame from a node that was admitted", one, two, Bytes.utf8("first"));
         try {
@@ -478,7 +479,7 @@ public abstract class TransportContract extends TransportClientContract {
         assertFalse(taken, "close: closes every connection, so that a frame is not taken");
     }
 
-    // ---- nodes that come and go
+    // ---- nodes that restart
 
     @Test
     void a_node_that_was_away_is_found_again() throws Exception {
@@ -567,7 +568,7 @@ public abstract class TransportContract extends TransportClientContract {
         assertFalse(one.has(DISCONNECTED, 2), "disconnect: onPeerDisconnected is called if the node was connected");
     }
 
-    // ---- questions
+    // ---- one-shot requests
 
     private void mustAsk() {
         assumeTrue(canAsk(), "canAsk is not overridden");
@@ -646,7 +647,7 @@ public abstract class TransportContract extends TransportClientContract {
         one.assertNothingBroken();
     }
 
-    // ---- the end
+    // ---- closing
 
     @Test
     void a_closed_transport_sends_nothing() throws Exception {

@@ -1,4 +1,4 @@
-/** What a {@code DurableStorage} and a {@code Transport} promise, as tests: extend one to hold an implementation of your own to it. */
+/** Contract tests for {@code DurableStorage} and {@code Transport}. Extend one to verify your own implementation. */
 @NullMarked
 package dev.multipaxos.testkit.contract;
 
