@@ -14,16 +14,17 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads that found a register absent which was absent more than once. Nothing tells which time they saw, only that they
- * do not stand between a write and the deletion after it. To try all choices would take exponential time, so an arrow
- * is drawn only where the others leave no choice. That may miss an anomaly, and never makes one up.
+ * Adds edges for reads that found a register absent when it was absent during several intervals. Such a read does not
+ * identify its interval; it only cannot lie between a write and the next deletion. Trying every choice would take
+ * exponential time, so an edge is added only where the other edges force it. This may miss an anomaly but never reports
+ * a false one.
  */
 final class Absences {
 
     private static final long STEPS_LEAST = 1_000_000;
     private static final long PASSES_MAX = 16;
 
-    /** From one transaction to another, a register had values. */
+    /** An interval in which a register had a value, from the writing transaction to the deleting one. */
     record Presence(int writer, int deleter) {}
 
     private record Absence(Seen read, List<Presence> presences) {}
@@ -41,7 +42,7 @@ final class Absences {
     }
 
     /**
-     * Tries an order, and looks only at the reads that it does not explain. If the timestamps are right, there are
+     * Tries a candidate order and examines only the reads that it does not explain. With correct timestamps there are
      * none.
      */
     void draw(Graph graph) {
@@ -117,8 +118,8 @@ final class Absences {
     }
 
     /**
-     * {@return each node's place in an order that follows the arrows, and else the timestamps; null if there is a
-     * circle}
+     * Returns each node's position in a topological order, with ties broken by timestamp, or null if the graph has a
+     * cycle.
      */
     private int @Nullable [] places(Graph graph) {
         int[] waitsFor = new int[graph.nodes()];

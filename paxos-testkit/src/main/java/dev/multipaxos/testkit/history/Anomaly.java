@@ -4,46 +4,49 @@ import dev.multipaxos.testkit.history.TransactionChecker.Order;
 import java.util.List;
 
 /**
- * Why the {@link TransactionChecker} rejects a history.
+ * The reason why the {@link TransactionChecker} rejects a history.
  *
- * @param kind what is wrong
- * @param needs the weakest order under which it is wrong: {@link Order#ANY} if it is whenever the transactions ran
- * @param transactions those involved; of a circle, in the order of its arrows
- * @param message the same, for readers; {@code T7} is the transaction at index 7 of the history
+ * @param kind the kind of anomaly
+ * @param needs the weakest order under which this is an anomaly; {@link Order#ANY} if it is one regardless of when the
+ *     transactions ran
+ * @param transactions the transactions involved; for a cycle, in the order of its edges
+ * @param message a human-readable description, in which {@code T7} is the transaction at index 7 of the history
  */
 public record Anomaly(Kind kind, Order needs, List<Transaction<?, ?>> transactions, String message) {
 
     private static final int SHOWN_MAX = 12;
 
-    /** What is wrong. The names with a G are Adya's. */
+    /** The kinds of anomaly. The names that start with G are Adya's. */
     public enum Kind {
-        /** A circle in which each wrote before the next one wrote. */
+        /** A cycle of write-write dependencies. */
         G0("G0, a circle of writes"),
-        /** A read shows what an aborted transaction wrote. */
+        /** A read returns a write of an aborted transaction. */
         G1A("G1a, a read of what was aborted"),
-        /** A read shows a write that was not the last of another transaction to that key. */
+        /** A read returns a write that was not another transaction's final write to that key. */
         G1B("G1b, a read of an intermediate state"),
-        /** A circle in which each wrote what the next one read, or before it wrote. */
+        /** A cycle of write-read and write-write dependencies. */
         G1C("G1c, a circle of writes and reads"),
-        /** A circle in which exactly one missed what the next one wrote: a lost update, read skew, a stale read. */
+        /**
+         * A cycle with exactly one anti-dependency (a missed write), such as a lost update, read skew or a stale read.
+         */
         G_SINGLE("G-single, a circle with one missed write"),
-        /** A circle in which several missed what the next one wrote: write skew, a long fork. */
+        /** A cycle with several anti-dependencies (missed writes), such as write skew or a long fork. */
         G2("G2, a circle with several missed writes"),
         /**
-         * Of two reads of a list neither begins with the other, or one has a transaction's appends out of their order.
+         * Neither of two reads of a list is a prefix of the other, or a read has a transaction's appends out of order.
          */
         INCOMPATIBLE_ORDER("incompatible order"),
-        /** A read shows an element that nobody appended to that key, or a value that nobody wrote to it. */
+        /** A read returns an element or value that no transaction wrote to that key. */
         NEVER_WRITTEN("a read of what nobody wrote"),
-        /** A read shows an element twice. */
+        /** A read returns an element twice. */
         DUPLICATE("a duplicate"),
-        /** A transaction does not see what it wrote, or sees what it has yet to write. */
+        /** A transaction misses its own earlier write, or sees its own later write. */
         OWN_WRITES("a transaction that is wrong about its own writes"),
-        /** A read differs from what the replay in the order of timestamps has there. */
+        /** A read differs from the value that a replay in timestamp order produces. */
         WRONG_READ("a read that the timestamps do not explain"),
-        /** Two that write have one timestamp, and one writes a key that the other reads or writes. */
+        /** Two writing transactions share a timestamp, and one writes a key that the other reads or writes. */
         EQUAL_TIMESTAMPS("a conflict at one timestamp"),
-        /** A transaction ended before another began, and its timestamp does not put it first. */
+        /** A transaction ended before another began, but its timestamp does not order it first. */
         TIMESTAMP_ORDER("timestamps out of order");
 
         private final String title;
@@ -62,12 +65,12 @@ public record Anomaly(Kind kind, Order needs, List<Transaction<?, ?>> transactio
         transactions = List.copyOf(transactions);
     }
 
-    /** {@return whether it is wrong only because a transaction ended before one of another client began} */
+    /** {@return whether this is an anomaly only because a transaction ended before one of another client began} */
     public boolean needsRealTime() {
         return needs == Order.REAL_TIME;
     }
 
-    /** {@return whether it is wrong only because of the order in which a client ran its own transactions} */
+    /** {@return whether this is an anomaly only because of the order in which a client ran its own transactions} */
     public boolean needsClientOrder() {
         return needs == Order.CLIENT;
     }
@@ -78,7 +81,7 @@ public record Anomaly(Kind kind, Order needs, List<Transaction<?, ?>> transactio
         return message;
     }
 
-    /** {@return a list for a message: of a long one the end, where reads differ} */
+    /** {@return the list formatted for a message; a long list is cut to its end, where reads differ} */
     static String shown(List<?> elements) {
         int hidden = elements.size() - SHOWN_MAX;
         return hidden <= 1

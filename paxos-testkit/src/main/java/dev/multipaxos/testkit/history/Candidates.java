@@ -11,33 +11,33 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What may come next in the order of a {@link Search}: all that is not yet in it and was called before the first return
- * to come. Operations have numbers: first come those that <i>must</i> be in the order, then those that <i>may</i>, each
- * in the order of their calls.
+ * The operations that may come next in the order built by a {@link Search}: those not yet in it that were invoked
+ * before the earliest pending return. Operations are numbered. Those that <i>must</i> be in the order (required) come
+ * first, then those that <i>may</i> be (optional), each in invocation order.
  */
 final class Candidates<C, R extends @Nullable Object> {
 
     static final int NONE = -1;
 
     private final List<Operation<C, R>> operations;
-    private final int must; // how many must
-    private final int[] returnRank; // of those that must: its place in the order of returns
-    private final long[] returns; // their times, by rank
-    private final int[] twin; // of those that may: the one before it with an equal command, or NONE
+    private final int must; // the number of required operations
+    private final int[] returnRank; // per required operation: its rank by return time
+    private final long[] returns; // return times, by rank
+    private final int[] twin; // per optional operation: the previous one with an equal command, or NONE
 
-    private final long[] deadlines; // by which those that may had to be in the order, sorted
+    private final long[] deadlines; // the latest execution times of the optional operations, sorted
 
-    // What is not yet in the order, as numbers, as ranks, and as numbers less `must`.
+    // The operations not yet in the order: by number, by return rank, and by number minus `must`.
     private final Chain musts;
     private final Chain openReturns;
     private final Chain mays;
 
-    // What is in the order, as bits.
+    // Bit sets of the operations in the order.
     private final long[] mustTaken;
     private final long[] mayTaken;
 
-    private final long[] latestCalls; // of the first so many in the order
-    private int count; // in the order
+    private final long[] latestCalls; // index n: the latest invocation among the first n in the order
+    private int count; // the length of the order
 
     Candidates(List<Operation<C, R>> all, Set<Long> excused) {
         Predicate<Operation<C, R>> isOptional =
@@ -89,22 +89,20 @@ final class Candidates<C, R extends @Nullable Object> {
         return operations.get(number);
     }
 
-    /** {@return whether all are in the order that must be} */
+    /** {@return whether all required operations are in the order} */
     boolean isComplete() {
         return musts.first() == must;
     }
 
-    /**
-     * {@return the first return of one that must be in the order and is not yet; {@link Operation#NEVER} if all are}
-     */
+    /** {@return the earliest return of a required operation not yet in the order, or {@link Operation#NEVER}} */
     long firstReturn() {
         int rank = openReturns.first();
         return rank == must ? Operation.NEVER : returns[rank];
     }
 
-    // ---- one after the other ----
+    // ---- iteration ----
 
-    /** {@return the first that must be in the order, and may be next; or NONE} */
+    /** {@return the first required operation that can come next, or NONE} */
     int firstMust() {
         return must(musts.first());
     }
@@ -117,7 +115,7 @@ final class Candidates<C, R extends @Nullable Object> {
         return number < must && isCalled(number) ? number : NONE;
     }
 
-    /** {@return the first that may be in the order, and be next; or NONE} */
+    /** {@return the first optional operation that can come next, or NONE} */
     int firstMay() {
         return may(mays.first());
     }
@@ -126,7 +124,7 @@ final class Candidates<C, R extends @Nullable Object> {
         return may(mays.after(number - must));
     }
 
-    /** Of equal commands the one called first is used first, since it could stand in for the others. */
+    /** Among equal commands, the one invoked first is used first, because it can substitute for the others. */
     private int may(int first) {
         int i = first;
         while (i < twin.length && (isLate(i) || (twin[i] != NONE && !isTaken(twin[i]) && !isLate(twin[i])))) {
@@ -139,19 +137,19 @@ final class Candidates<C, R extends @Nullable Object> {
         return (mayTaken[may >>> 6] & 1L << may) != 0;
     }
 
-    /** {@return whether it would have had to be in the order before something that already is} */
+    /** {@return whether the optional operation would have had to precede one that is already in the order} */
     private boolean isLate(int may) {
         return operations.get(must + may).executedBy() < latestCalls[count];
     }
 
-    /** {@return whether this, if it came next, might come before an optional operation that cannot stand behind it} */
+    /** {@return whether placing this operation next might exclude an optional one that cannot come after it} */
     boolean excludes(int number) {
         long call = operations.get(number).invokedAt();
         int ended = Arrays.binarySearch(deadlines, call);
         while (ended > 0 && deadlines[ended - 1] == call) {
             ended--;
         }
-        ended = ended < 0 ? -ended - 1 : ended; // so many had to come before that call
+        ended = ended < 0 ? -ended - 1 : ended; // the number of deadlines before that invocation
         return ended > 0 && deadlines[ended - 1] >= latestCalls[count];
     }
 
@@ -159,7 +157,7 @@ final class Candidates<C, R extends @Nullable Object> {
         return operations.get(number).invokedAt() <= firstReturn();
     }
 
-    // ---- what is in the order ----
+    // ---- the current order ----
 
     void take(int number) {
         latestCalls[count + 1] =
@@ -196,8 +194,8 @@ final class Candidates<C, R extends @Nullable Object> {
     }
 
     /**
-     * {@return the words behind the full ones, up to the last that is not empty: nearly all operations are before or
-     * behind them}
+     * Returns the words after the full ones, up to the last non-empty one. Nearly all operations lie outside this
+     * range.
      */
     long[] mustTaken() {
         int from = Math.min(fullWords(), mustTaken.length);
@@ -208,7 +206,7 @@ final class Candidates<C, R extends @Nullable Object> {
         return Arrays.copyOfRange(mustTaken, from, to);
     }
 
-    /** {@return those that may be in the order and are, but for those that could not be any more} */
+    /** {@return the optional operations in the order, except those that could no longer be added anyway} */
     long[] mayTaken() {
         long[] words = mayTaken.clone();
         for (int i = 0; i < words.length; i++) {

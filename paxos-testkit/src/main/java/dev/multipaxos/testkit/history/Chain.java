@@ -1,12 +1,12 @@
 package dev.multipaxos.testkit.history;
 
 /**
- * The numbers from 0 to n - 1 in order, some of them taken out. What was taken out is put back in the opposite order, so that it
- * still knows its place (Knuth, "Dancing Links", 2000): both cost nothing.
+ * An ordered list of the numbers 0 to n - 1 with constant-time removal and reinsertion. Numbers must be put back in
+ * reverse order of removal, so that their links are still valid (Knuth, "Dancing Links", 2000).
  */
 final class Chain {
 
-    private final int[] next; // the last place is the head's, so n is the end
+    private final int[] next; // index n is the list head, so n marks the end
     private final int[] previous;
 
     Chain(int size) {
@@ -18,12 +18,12 @@ final class Chain {
         }
     }
 
-    /** {@return the first that is left, or n} */
+    /** {@return the first remaining number, or n} */
     int first() {
         return next[next.length - 1];
     }
 
-    /** {@return the next that is left, or n} */
+    /** {@return the next remaining number, or n} */
     int after(int i) {
         return next[i];
     }

@@ -14,14 +14,17 @@ import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** Finds the shortest circle of the gravest kind in a graph, and tells it. Whether there is one is always decided. */
+/**
+ * Finds and describes the shortest cycle of the most severe kind in a graph. It always decides whether a cycle exists.
+ */
 final class Circles {
 
     private static final Set<Cause> ALL = EnumSet.allOf(Cause.class);
     private static final Set<Cause> WRITES = EnumSet.of(Cause.WRITE_WRITE, Cause.TIME, Cause.ONWARD);
     private static final Set<Cause> NONE_MISSED = EnumSet.complementOf(EnumSet.of(Cause.READ_WRITE));
 
-    // The shortest takes a search from each node, which is too much for a large tangle: then the best so far has to do.
+    // Finding the shortest cycle needs a search from every node. In a large component that costs too much, so the best
+    // cycle found within these limits is used.
     private static final long STEPS_LEAST = 1_000_000;
     private static final long PASSES_MAX = 8;
 
@@ -30,8 +33,8 @@ final class Circles {
     private final Cause opening;
     private final Set<Cause> others;
 
-    private final int[] searchedFrom; // 1 + the start of the last search that reached a node
-    private final int[] length; // in transactions, from that start
+    private final int[] searchedFrom; // 1 + the start node of the last search that reached a node
+    private final int[] length; // the distance from that start, in transactions
     private final @Nullable Arrow[] reachedBy;
     private long steps;
 
@@ -68,8 +71,8 @@ final class Circles {
     }
 
     /**
-     * Unless it wants a single missed write, the first search that gets past its start finds a circle, within the
-     * steps.
+     * Unless exactly one anti-dependency is required, the first search that leaves its start node finds a cycle within
+     * the step limit.
      */
     private List<Arrow> shortest() {
         Deque<Integer> starts = new ArrayDeque<>();
@@ -85,14 +88,14 @@ final class Circles {
                 List<Arrow> circle = from(start, best.isEmpty() ? Integer.MAX_VALUE : best.size());
                 if (!circle.isEmpty()) {
                     best = circle;
-                    circle.forEach(arrow -> starts.addFirst(arrow.from)); // the culprit is among them
+                    circle.forEach(arrow -> starts.addFirst(arrow.from)); // the faulty transaction is among these
                 }
             }
         }
         return best;
     }
 
-    /** Breadth first. A junction adds nothing to the length, and so goes to the front. */
+    /** Searches breadth first. A junction adds nothing to the length, so it goes to the front of the queue. */
     private List<Arrow> from(int start, int shorterThan) {
         Deque<Integer> queue = new ArrayDeque<>();
         queue.add(start);
@@ -124,7 +127,7 @@ final class Circles {
         return List.of();
     }
 
-    /** {@return the arrows of the circle that leave transactions} */
+    /** {@return the edges of the cycle that start at transactions} */
     private List<Arrow> closedBy(Arrow last) {
         List<Arrow> circle = new ArrayList<>();
         Arrow arrow = last;

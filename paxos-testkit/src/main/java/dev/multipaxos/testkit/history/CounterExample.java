@@ -9,29 +9,30 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes a history that no order explains small enough to be read, by what blames nobody falsely. It ends at the first
- * return that no order gets past. Then as many operations as can be are <i>excused</i>, which only allows more: as if
- * their callers had given up, without an answer or a word whether they were executed in time or never. If that makes
- * the search too hard, only their answers are ignored: long histories are easier then, and short ones with many clients
- * harder. What is left has answers that no order explains. (To leave an operation out may forbid what it explained.)
+ * Shrinks a non-linearizable history to a readable size without introducing false violations. The history is cut at the
+ * first return that no order gets past. Then as many operations as possible are <i>excused</i>, which only permits more
+ * orders: their results are ignored, and each may have been executed before its return or never. If that makes the
+ * search too expensive, only their results are ignored, which is easier for long histories and harder for short ones
+ * with many clients. The remaining operations have results that no order explains. Operations are never simply removed,
+ * because that could invalidate a result that they explained.
  */
 final class CounterExample<S extends @Nullable Object, C, R extends @Nullable Object> {
 
     private static final int SHOWN_MAX = 20;
 
-    /** One attempt may take this part of the steps that are left, so that there are always some for the next. */
+    /** One attempt may use the remaining steps divided by this number, so that some are always left for the next. */
     private static final int ATTEMPTS = 10;
 
     private final Specification<S, C, R> specification;
     private final Object partition;
     private List<Operation<C, R>> blamed;
-    private final List<Operation<C, R>> all; // that were called before the last return of those
+    private final List<Operation<C, R>> all; // those invoked before the last return of a blamed operation
     private final long end;
     private long stepsLeft;
     private boolean
-            wereExecuted; // those that are excused: else it is too hard to see that no order explains the others
+            wereExecuted; // Whether the proof had to assume that the excused operations were executed.
 
-    /** The operations are of one partition, and no order gets past the return at {@code end}. */
+    /** The operations belong to one partition, and no order gets past the return at {@code end}. */
     CounterExample(
             Specification<S, C, R> specification,
             long stepsMax,
@@ -58,7 +59,7 @@ final class CounterExample<S extends @Nullable Object, C, R extends @Nullable Ob
         return new Verdict<>(Verdict.Kind.NOT_LINEARIZABLE, blamed, steps + stepsBefore - stepsLeft, message(phantoms));
     }
 
-    /** All but these answers are excused. */
+    /** Creates a search in which all operations except the given ones are excused. */
     private Search<S, C, R> search(List<Operation<C, R>> operations, Collection<Operation<C, R>> answers) {
         Set<Long> excused = ids(operations);
         excused.removeAll(ids(answers));
@@ -75,7 +76,7 @@ final class CounterExample<S extends @Nullable Object, C, R extends @Nullable Ob
         return operations.stream().map(Operation::id).collect(Collectors.toSet());
     }
 
-    /** Those that explain everything, if they were executed against the word that their callers were given. */
+    /** Returns operations reported as not executed that would explain the history if they had been executed. */
     private List<Operation<C, R>> phantoms() {
         List<Operation<C, R>> failed =
                 all.stream().filter(Operation::isNotExecuted).toList();
@@ -94,11 +95,11 @@ final class CounterExample<S extends @Nullable Object, C, R extends @Nullable Ob
         return only(search.order()).stream().filter(Operation::isNotExecuted).toList();
     }
 
-    // ---- the fewest answers ----
+    // ---- minimization ----
 
     /**
-     * Those that returned nearest to the end, as few as suffice; then without ever smaller parts of them, one by one at
-     * the end.
+     * Keeps as few as possible of the operations that returned nearest to the end, then tries to drop ever smaller
+     * chunks of them, down to single operations.
      */
     private void excuse() {
         List<Operation<C, R>> nearest = nearest();
@@ -116,7 +117,7 @@ final class CounterExample<S extends @Nullable Object, C, R extends @Nullable Ob
                 if (isImpossible(left)) {
                     blamed = left;
                 } else {
-                    from += size; // what cannot be excused now cannot be later, when others are
+                    from += size; // this chunk cannot be excused later either, when more are excused
                 }
             }
         }
@@ -128,13 +129,13 @@ final class CounterExample<S extends @Nullable Object, C, R extends @Nullable Ob
                 .toList();
     }
 
-    /** {@return these of all, in the order of their calls} */
+    /** {@return the given operations in invocation order} */
     private List<Operation<C, R>> only(Collection<Operation<C, R>> some) {
         Set<Long> ids = ids(some);
         return all.stream().filter(operation -> ids.contains(operation.id())).toList();
     }
 
-    /** {@return whether no order explains these answers, were all others excused} */
+    /** {@return whether no order explains these results, even if all other operations are excused} */
     private boolean isImpossible(Collection<Operation<C, R>> answers) {
         if (stepsLeft < ATTEMPTS) {
             return false;
@@ -153,7 +154,7 @@ final class CounterExample<S extends @Nullable Object, C, R extends @Nullable Ob
         return result == Search.Result.IMPOSSIBLE;
     }
 
-    // ---- for readers ----
+    // ---- formatting ----
 
     private String message(List<Operation<C, R>> phantoms) {
         Set<Long> answers = ids(blamed);

@@ -8,8 +8,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The check without trust, after Kingsbury and Alvaro's Elle: each key draws its arrows, time draws more, and a circle
- * is wrong.
+ * Checks a history without trusting its claimed order, after Kingsbury and Alvaro's Elle. Each key contributes
+ * dependency edges, time contributes more, and any cycle is an anomaly.
  */
 final class Dependencies {
 
@@ -21,7 +21,7 @@ final class Dependencies {
         List<RegisterArrows> registers = new ArrayList<>();
         for (KeyHistory key : history.keys()) {
             if (!key.isList) {
-                registers.add(new RegisterArrows(history, key, graph, absences)); // may refuse: before any verdict
+                registers.add(new RegisterArrows(history, key, graph, absences)); // may throw, before any verdict
             }
         }
         for (KeyHistory key : history.keys()) {
@@ -57,8 +57,8 @@ final class Dependencies {
     }
 
     /**
-     * Each end is a junction, which leads to the next end and to those that begin before that: three arrows for a
-     * transaction.
+     * Adds the time edges. Each transaction's end is a junction with edges to the next end and to the transactions that
+     * begin before that one, which takes three edges per transaction.
      */
     private static void drawTime(IndexedHistory history, Graph graph, Order order) {
         List<Integer> counting = history.counting();

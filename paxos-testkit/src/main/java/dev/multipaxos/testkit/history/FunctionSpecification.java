@@ -4,7 +4,7 @@ import java.util.function.BiFunction;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** A specification that was given as functions. */
+/** A specification defined by functions. */
 record FunctionSpecification<S extends @Nullable Object, C, R extends @Nullable Object>(
         S initial, BiFunction<? super S, ? super C, Specification.Step<S, R>> function, Function<? super C, ?> key)
         implements Specification<S, C, R> {

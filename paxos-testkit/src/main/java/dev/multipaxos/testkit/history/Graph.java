@@ -5,8 +5,9 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who must come before whom. The first nodes are the transactions. The others are <i>junctions</i>: where each of many
- * comes before each of many others, the arrows meet in one, so that they are a sum and not a product.
+ * A dependency graph in which an edge means "must come before". The first nodes are the transactions. The others are
+ * <i>junctions</i>: where m transactions all precede n others, the edges meet in a junction, so that m + n edges
+ * suffice instead of m * n.
  */
 final class Graph {
 
@@ -15,11 +16,11 @@ final class Graph {
         WRITE_READ,
         READ_WRITE,
         TIME,
-        /** Out of a junction: the rest of the arrow that led into it. */
+        /** An edge out of a junction, which continues the edge that led into it. */
         ONWARD
     }
 
-    /** Is asked only for the arrows of a circle, with the transactions at their ends. */
+    /** Describes an edge, given the transactions at its ends. Called only for the edges of a cycle. */
     interface Reason {
         String between(int from, int to);
     }
@@ -29,7 +30,7 @@ final class Graph {
         final int to;
         final Cause cause;
         final Reason reason;
-        final @Nullable Arrow next; // from the same node
+        final @Nullable Arrow next; // the next edge from the same node
 
         private Arrow(int from, int to, Cause cause, Reason reason, @Nullable Arrow next) {
             this.from = from;
@@ -63,7 +64,7 @@ final class Graph {
         return nodes;
     }
 
-    /** {@return the steps that it takes to look at all of it} */
+    /** {@return the number of steps in a full traversal} */
     long size() {
         return (long) nodes + arrows;
     }
@@ -84,7 +85,7 @@ final class Graph {
         return nodes++;
     }
 
-    /** The order within a transaction is no business of the graph: an arrow to itself is left out. */
+    /** Adds an edge. Self-edges are skipped, because the graph does not model the order within a transaction. */
     void add(int from, int to, Cause cause, Reason reason) {
         if (from != to) {
             first[from] = new Arrow(from, to, cause, reason, first[from]);
@@ -97,14 +98,14 @@ final class Graph {
     }
 
     /**
-     * {@return for each node a number that it shares with those on a circle of such arrows with it; null if there is no
-     * circle}
+     * Returns each node's strongly connected component, using only edges with the given causes, or null if there is no
+     * cycle.
      */
     int @Nullable [] components(Set<Cause> causes) {
-        // Tarjan's search, with a stack of its own: a path may be as long as the history.
-        int[] found = new int[nodes]; // when, from 1
+        // Tarjan's algorithm with an explicit stack, because a path may be as long as the history.
+        int[] found = new int[nodes]; // discovery time, from 1
         int[] low = new int[nodes];
-        int[] component = new int[nodes]; // 0 while it is open
+        int[] component = new int[nodes]; // 0 until assigned
         int[] open = new int[nodes];
         int[] path = new int[nodes];
         @Nullable Arrow[] untried = first.clone();

@@ -9,10 +9,11 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What all clients of an object did and saw. Immutable. A {@link Recorder} makes one while it happens.
+ * The operations of all clients of an object, with their outcomes. Immutable. A {@link Recorder} builds one during a
+ * run.
  *
- * @param <C> commands
- * @param <R> answers
+ * @param <C> the command type
+ * @param <R> the result type
  */
 public final class History<C, R extends @Nullable Object> {
 
@@ -23,13 +24,13 @@ public final class History<C, R extends @Nullable Object> {
     }
 
     /**
-     * Makes a history of operations that were recorded elsewhere.
+     * Creates a history from operations that were recorded elsewhere.
      *
-     * @param operations in any order
-     * @param <C> commands
-     * @param <R> answers
+     * @param operations the operations, in any order
+     * @param <C> the command type
+     * @param <R> the result type
      * @return the history
-     * @throws IllegalArgumentException if two have the same id
+     * @throws IllegalArgumentException if two operations have the same id
      */
     public static <C, R extends @Nullable Object> History<C, R> of(Collection<Operation<C, R>> operations) {
         List<Operation<C, R>> sorted = new ArrayList<>(operations);
@@ -49,7 +50,7 @@ public final class History<C, R extends @Nullable Object> {
         return operations;
     }
 
-    /** {@return a table for readers} */
+    /** {@return a human-readable table} */
     @Override
     public String toString() {
         return Table.of(operations);

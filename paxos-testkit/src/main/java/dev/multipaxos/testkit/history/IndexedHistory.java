@@ -16,8 +16,8 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A history of transactions, sorted by key, and which of them count. A transaction is named by its index. It belongs to
- * one check, on the caller's thread.
+ * A history of transactions, indexed by key, that tracks which transactions count (are known to have taken effect). A
+ * transaction is identified by its index. An instance belongs to one check and runs on the caller's thread.
  */
 final class IndexedHistory {
 
@@ -25,7 +25,7 @@ final class IndexedHistory {
     private final boolean valuesMayRepeat;
     private final Map<Object, KeyHistory> keys = new LinkedHashMap<>();
     private final boolean[] writes;
-    private final boolean[] counts; // it committed, or one that counts read it: so it certainly took effect
+    private final boolean[] counts; // committed, or read by a transaction that counts
 
     static IndexedHistory unique(List<? extends Transaction<?, ?>> history) {
         return new IndexedHistory(history, false);
@@ -91,7 +91,9 @@ final class IndexedHistory {
         }
     }
 
-    /** These took effect. So their reads are as good as any, and what they read took effect, too. */
+    /**
+     * Marks transactions as having taken effect. Their reads are then valid, so the writers they read from count too.
+     */
     void count(List<Integer> tookEffect) {
         tookEffect.forEach(t -> counts[t] = true);
         Deque<Integer> readers = new ArrayDeque<>(tookEffect);
@@ -132,7 +134,7 @@ final class IndexedHistory {
         return counts[t];
     }
 
-    /** {@return those that count and have steps: one without fits anywhere} */
+    /** {@return the transactions that count and have steps, since an empty one fits anywhere} */
     List<Integer> counting() {
         List<Integer> counting = new ArrayList<>(size());
         for (int t = 0; t < size(); t++) {
@@ -152,19 +154,18 @@ final class IndexedHistory {
     }
 
     /**
-     * {@return whether a write of unknown outcome may have left its key absent, though no value shows that it took
-     * effect}
+     * Returns whether a write of unknown outcome may have deleted its key, although no value shows that it took effect.
      */
     boolean mayHaveDeleted(Written unknown) {
         return unknown.value == null && unknown.isLast && !counts[unknown.by];
     }
 
-    /** {@return its timestamp; the least there is if it has none} */
+    /** {@return the transaction's timestamp, or the minimum value if it has none} */
     long timestamp(int t) {
         return get(t).timestamp().orElse(Long.MIN_VALUE);
     }
 
-    /** The order that the database claims: by timestamp, and then those that write first. */
+    /** Compares in the order that the database claims: by timestamp, then writers before read-only transactions. */
     int compareTimestamps(int a, int b) {
         int byTimestamp = Long.compare(timestamp(a), timestamp(b));
         return byTimestamp != 0 ? byTimestamp : Boolean.compare(writes[b], writes[a]);
@@ -182,7 +183,7 @@ final class IndexedHistory {
         return new IllegalArgumentException(why + listed(involved));
     }
 
-    /** {@return what is wrong with a read that shows a value, if nobody wrote that or only one that aborted} */
+    /** {@return the anomaly if the value read was never written or its writer aborted, or else null} */
     @Nullable
     Anomaly unfounded(int reader, Step<?, ?> read, Object value, @Nullable Written written) {
         if (written == null) {

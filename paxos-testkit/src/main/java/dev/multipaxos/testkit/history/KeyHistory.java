@@ -6,16 +6,16 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** All that transactions did to one key, whatever their outcome. A transaction is named by its index in the history. */
+/** All accesses to one key, regardless of outcome. A transaction is identified by its index in the history. */
 final class KeyHistory {
 
     /** An append, a write or a deletion. */
     static final class Written {
         final int by;
         final @Nullable Object value; // null deletes
-        final @Nullable Written previous; // of the same transaction to this key
-        boolean isLast = true; // of its transaction to this key
-        int position = -1; // in the order of the key's writes, once that is known
+        final @Nullable Written previous; // the same transaction's previous write to this key
+        boolean isLast = true; // whether it is its transaction's final write to this key
+        int position = -1; // the index in the key's write order, once known
 
         private Written(int by, @Nullable Object value, @Nullable Written previous) {
             this.by = by;
@@ -38,7 +38,7 @@ final class KeyHistory {
 
     final List<Written> lastWrites = new ArrayList<>(); // one for each writer, in the order of the history
     final List<Seen> reads = new ArrayList<>(); // in the order of the history
-    final Map<Object, Written> byValue = new HashMap<>(); // the first, where values repeat
+    final Map<Object, Written> byValue = new HashMap<>(); // the first write, if values repeat
     final List<Written> unknownWrites = new ArrayList<>(); // by transactions of unknown outcome
 
     KeyHistory(Object name, int number, boolean isList, int firstUsedBy) {
@@ -48,7 +48,7 @@ final class KeyHistory {
         this.firstUsedBy = firstUsedBy;
     }
 
-    /** Steps come transaction by transaction. */
+    /** Adds a write. Steps must be added one transaction at a time. */
     Written addWrite(int by, @Nullable Object value) {
         Written previous = latestOf(by);
         Written written = new Written(by, value, previous);
@@ -69,7 +69,7 @@ final class KeyHistory {
         return latest != null && latest.by == transaction ? latest : null;
     }
 
-    /** {@return the elements or the value that a read shows} */
+    /** {@return the elements or the value that a read returned} */
     static List<?> valuesOf(Step<?, ?> step) {
         if (step instanceof Step.ReadList<?, ?> read) {
             return read.elements();

@@ -3,65 +3,65 @@ package dev.multipaxos.testkit.history;
 import java.util.Optional;
 
 /**
- * A map: what most replicated objects are at heart. Each key is a partition; its state is the value, or empty if there is none. A
- * map of one key is a register.
+ * The specification of a key-value map, which models most replicated objects. Each key is a partition whose state is
+ * its value, or empty if it has none. A map with one key is a register.
  *
- * @param <K> keys
- * @param <V> values
+ * @param <K> the key type
+ * @param <V> the value type
  */
 public final class KeyValue<K, V> implements Specification<Optional<V>, KeyValue.Command<K, V>, Optional<V>> {
 
     /**
-     * What a map is asked for. Every answer is the value, or empty for none, that the key had before.
+     * A command on the map. Every command returns the key's previous value, or empty if it had none.
      *
-     * @param <K> keys
-     * @param <V> values
+     * @param <K> the key type
+     * @param <V> the value type
      */
     public sealed interface Command<K, V> {
-        /** {@return what it is about} */
+        /** {@return the key that the command accesses} */
         K key();
     }
 
     /**
-     * Reads.
+     * Reads the value of a key.
      *
-     * @param key which
-     * @param <K> keys
-     * @param <V> values
+     * @param key the key
+     * @param <K> the key type
+     * @param <V> the value type
      */
     public record Get<K, V>(K key) implements Command<K, V> {}
 
     /**
-     * Replaces the value.
+     * Sets the value of a key.
      *
-     * @param key which
-     * @param value the new one
-     * @param <K> keys
-     * @param <V> values
+     * @param key the key
+     * @param value the new value
+     * @param <K> the key type
+     * @param <V> the value type
      */
     public record Put<K, V>(K key, V value) implements Command<K, V> {}
 
     /**
-     * Leaves no value.
+     * Removes the value of a key.
      *
-     * @param key which
-     * @param <K> keys
-     * @param <V> values
+     * @param key the key
+     * @param <K> the key type
+     * @param <V> the value type
      */
     public record Remove<K, V>(K key) implements Command<K, V> {}
 
     /**
-     * Replaces the value if it is the expected one; whether it was is seen from the answer.
+     * Sets the value of a key if it has the expected value. The returned previous value shows whether it did.
      *
-     * @param key which
-     * @param expected the old one, or empty for none
-     * @param value the new one
-     * @param <K> keys
-     * @param <V> values
+     * @param key the key
+     * @param expected the expected value, or empty for none
+     * @param value the new value
+     * @param <K> the key type
+     * @param <V> the value type
      */
     public record CompareAndSet<K, V>(K key, Optional<V> expected, V value) implements Command<K, V> {}
 
-    /** Makes the specification; it holds nothing. */
+    /** Creates the specification, which is stateless. */
     public KeyValue() {}
 
     @Override

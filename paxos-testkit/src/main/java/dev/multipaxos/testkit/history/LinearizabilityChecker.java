@@ -9,23 +9,24 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides whether a history is linearizable (Herlihy and Wing, 1990): whether every operation can be thought to have happened
- * at one moment between its call and its return. It knows nothing but the history and the {@link Specification}; in return the
- * time may grow with the number of operations that overlap as their powers do, so the search is bounded.
+ * Decides whether a history is linearizable (Herlihy and Wing, 1990), that is, whether every operation can be
+ * considered to take effect at one instant between its invocation and its return. The checker needs only the history
+ * and the {@link Specification}. The running time can be exponential in the number of overlapping operations, so the
+ * search is bounded.
  *
- * <p>Operations of unknown outcome happened at some moment after their call, or not at all; those that are certain not to have
- * been executed are left out, so an answer that only they explain is not explained. Immutable: one checker may be used for many
- * histories, on any thread.
+ * <p>An operation of unknown outcome took effect at some point after its invocation, or never. Operations known not to
+ * have been executed are excluded, so a result that only they explain is a violation. Immutable: one checker may be
+ * used for many histories, on any thread.
  *
- * @param <S> states
- * @param <C> commands
- * @param <R> answers
+ * @param <S> the state type
+ * @param <C> the command type
+ * @param <R> the result type
  */
 public final class LinearizabilityChecker<S extends @Nullable Object, C, R extends @Nullable Object> {
 
     /**
-     * How many steps each partition is given unless told otherwise. More decide harder histories; each may remember one
-     * configuration, of about 150 bytes.
+     * The default step limit per partition. A higher limit decides harder histories. Each step may store one search
+     * configuration of about 150 bytes.
      */
     public static final long STEPS_MAX = 1_000_000;
 
@@ -33,20 +34,20 @@ public final class LinearizabilityChecker<S extends @Nullable Object, C, R exten
     private final long stepsMax;
 
     /**
-     * Makes a checker that gives each partition {@link #STEPS_MAX} steps.
+     * Creates a checker with a limit of {@link #STEPS_MAX} steps per partition.
      *
-     * @param specification what the object should do
+     * @param specification the expected behavior of the object
      */
     public LinearizabilityChecker(Specification<S, C, R> specification) {
         this(specification, STEPS_MAX);
     }
 
     /**
-     * Makes a checker.
+     * Creates a checker with the given step limit.
      *
-     * @param specification what the object should do
-     * @param stepsMax how many times the specification may be asked for each partition
-     * @throws IllegalArgumentException if there are no steps
+     * @param specification the expected behavior of the object
+     * @param stepsMax the maximum number of calls to the specification per partition
+     * @throws IllegalArgumentException if the limit is less than 1
      */
     public LinearizabilityChecker(Specification<S, C, R> specification, long stepsMax) {
         if (stepsMax < 1) {
@@ -57,9 +58,9 @@ public final class LinearizabilityChecker<S extends @Nullable Object, C, R exten
     }
 
     /**
-     * Decides. A partition that is not linearizable decides the whole, even if others are too hard.
+     * Checks a history. One non-linearizable partition decides the verdict, even if other partitions are undecided.
      *
-     * @param history what the clients saw
+     * @param history the operations that the clients observed
      * @return the verdict
      */
     public Verdict<C, R> check(History<C, R> history) {
@@ -114,8 +115,9 @@ public final class LinearizabilityChecker<S extends @Nullable Object, C, R exten
     }
 
     /**
-     * Makes one order of those of the partitions. Each operation happened at the latest call until its place in its own order,
-     * which is not later than its return; so the order of these moments keeps every partition's, and respects all returns.
+     * Merges the partitions' orders into one. Each operation is assigned the latest invocation time up to its position
+     * in its own order, which is not later than its return. Sorting by these times therefore preserves each partition's
+     * order and respects all returns.
      */
     private List<Operation<C, R>> merge(List<List<Operation<C, R>>> orders) {
         record Happened<C, R extends @Nullable Object>(long at, Operation<C, R> operation) {}
@@ -127,7 +129,7 @@ public final class LinearizabilityChecker<S extends @Nullable Object, C, R exten
                 all.add(new Happened<>(at, operation));
             }
         }
-        all.sort(Comparator.comparingLong(Happened::at)); // is stable
+        all.sort(Comparator.comparingLong(Happened::at)); // a stable sort
         return all.stream().map(Happened::operation).toList();
     }
 }

@@ -12,8 +12,8 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The arrows of one list. Its longest read is the order of its appends; what no read shows comes after that, in any
- * order.
+ * Adds the dependency edges of one list. Its longest read gives the order of its appends. Appends that no read shows
+ * come after those, in any order.
  */
 final class ListArrows {
 
@@ -21,9 +21,9 @@ final class ListArrows {
     private final KeyHistory key;
     private final Graph graph;
 
-    private final List<Written> order = new ArrayList<>(); // every read so far is a beginning of it
+    private final List<Written> order = new ArrayList<>(); // every read so far is a prefix of this
     private @Nullable Seen longest;
-    private final List<Seen> readAll = new ArrayList<>(); // saw all of the order, and none of it is their own
+    private final List<Seen> readAll = new ArrayList<>(); // reads that saw the whole order, excluding their own appends
 
     ListArrows(IndexedHistory history, KeyHistory key, Graph graph) {
         this.history = history;
@@ -31,7 +31,7 @@ final class ListArrows {
         this.graph = graph;
     }
 
-    /** {@return what is wrong without any circle} */
+    /** Adds the edges, and returns an anomaly that is evident without a cycle, or null. */
     @Nullable
     Anomaly draw() {
         for (Seen read : key.reads) {
@@ -74,7 +74,7 @@ final class ListArrows {
         return null;
     }
 
-    /** A read has something at an index that no read before it had there. */
+    /** Handles an element at an index where no earlier read had it. */
     private @Nullable Anomaly extend(Seen read, int index, Object element) {
         Written written = key.byValue.get(element);
         Anomaly unfounded = history.unfounded(read.by(), read.step(), element, written);
@@ -110,7 +110,7 @@ final class ListArrows {
     }
 
     private @Nullable Anomaly drawRead(Seen read) {
-        int found = KeyHistory.valuesOf(read.step()).size(); // how many were there before its own
+        int found = KeyHistory.valuesOf(read.step()).size(); // the number of elements before its own appends
         for (Written own = read.own(); own != null; own = own.previous) {
             found--;
         }
@@ -140,7 +140,9 @@ final class ListArrows {
         return null;
     }
 
-    /** What took effect and is in no read comes after all that was read, and after those who read all that. */
+    /**
+     * Orders effective appends that no read shows after all appends that were read, and after the readers of all those.
+     */
     private void drawUnread() {
         Map<Integer, Written> unread = new HashMap<>();
         for (Written written : key.lastWrites) {
@@ -165,10 +167,10 @@ final class ListArrows {
                         junction,
                         Cause.READ_WRITE,
                         (a, b) -> missed(read, Objects.requireNonNull(unread.get(b))));
-            } else if (first == null) { // the junction would lead it back to itself
+            } else if (first == null) { // the junction would create a self-edge
                 first = own;
                 unread.values().forEach(written -> drawMissed(read, written));
-            } else { // two missed each other, and one circle is enough
+            } else { // two transactions missed each other's appends, and one cycle is enough
                 drawMissed(read, first);
             }
         }

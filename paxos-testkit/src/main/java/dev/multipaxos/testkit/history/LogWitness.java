@@ -7,12 +7,12 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * What was executed where in the log, and where reads looked; for the {@link WitnessChecker}. A position is a slot and an index
- * within its batch. Every replica may report all that it executes, in any order and again after a restart: what is said twice
- * counts once. Commands that were <i>not</i> executed though they are in the log, such as a repeat that its session suppressed,
- * are not reported.
+ * Records the log position at which each command was executed and each read ran, for the {@link WitnessChecker}. A
+ * position is a slot and an index within its batch. Every replica may report everything that it executes, in any order
+ * and again after a restart, because duplicate reports count once. Do not report commands that are in the log but were
+ * <i>not</i> executed, such as a retry that its session deduplicated.
  *
- * <p>One thread uses it.
+ * <p>Not thread-safe.
  */
 public final class LogWitness {
 
@@ -20,13 +20,13 @@ public final class LogWitness {
     private static final long UNKNOWN_TIME = Long.MIN_VALUE;
 
     /**
-     * Something that stands at a position: a command, or behind it a read.
+     * A command at a log position, or a read after that position.
      *
-     * @param id the operation's
+     * @param id the operation id
      */
     record Entry(long id, long slot, int index, boolean isRead) {
 
-        /** Reads stand behind the command of their position. */
+        /** Reads are ordered after the command at their position. */
         static final Comparator<Entry> ORDER = Comparator.comparingLong(Entry::slot)
                 .thenComparingInt(Entry::index)
                 .thenComparing(Entry::isRead);
@@ -41,58 +41,59 @@ public final class LogWitness {
         }
     }
 
-    private final Map<Entry, Long> executed = new HashMap<>(); // with the earliest time
+    private final Map<Entry, Long> executed = new HashMap<>(); // the earliest execution time of each
     private final Map<Long, Entry> reads = new HashMap<>();
 
-    /** Nothing was executed yet. */
+    /** Creates an empty record of the log. */
     public LogWitness() {}
 
     /**
-     * A command was executed, at a time that is not known.
+     * Records that a command was executed at an unknown time.
      *
-     * @param id the operation's
-     * @param slot where
-     * @param index which command of the slot, from 0 on
+     * @param id the operation id
+     * @param slot the slot
+     * @param index the index of the command in the slot, from 0
      */
     public void executed(long id, long slot, int index) {
         executed(id, slot, index, UNKNOWN_TIME);
     }
 
     /**
-     * A command was executed. The time lets the checker see that it was not executed before it was asked for, nor answered before
-     * it was executed.
+     * Records that a command was executed. The time lets the checker verify that the execution happened after the
+     * invocation and before the response.
      *
-     * @param id the operation's
-     * @param slot where
-     * @param index which command of the slot, from 0 on
-     * @param at when, in the unit of the history: {@link Recorder#time}
+     * @param id the operation id
+     * @param slot the slot
+     * @param index the index of the command in the slot, from 0
+     * @param at the execution time, in the unit of the history ({@link Recorder#time})
      */
     public void executed(long id, long slot, int index, long at) {
         executed.merge(new Entry(id, slot, index, false), at, Math::min);
     }
 
     /**
-     * A read looked at the state after a slot. If a read is tried again, the last time counts, which gave the answer.
+     * Records that a read saw the state after a slot. If a read is retried, the last attempt counts, because it
+     * produced the result.
      *
-     * @param id the operation's
-     * @param slot the last slot that was executed; 0 if none was
+     * @param id the operation id
+     * @param slot the last executed slot, or 0 if there is none
      */
     public void readAfter(long id, long slot) {
         readAfter(id, slot, WHOLE_SLOT);
     }
 
     /**
-     * A read looked at the state after a command, within a slot.
+     * Records that a read saw the state after a command within a slot.
      *
-     * @param id the operation's
-     * @param slot where the last command was executed
-     * @param index which command of the slot that was
+     * @param id the operation id
+     * @param slot the slot of the last executed command
+     * @param index the index of that command in the slot
      */
     public void readAfter(long id, long slot, int index) {
         reads.put(id, new Entry(id, slot, index, true));
     }
 
-    /** {@return all entries in the order of the log; reads of one place in the order of their calls} */
+    /** {@return all entries in log order, with reads at the same position in invocation order} */
     List<Entry> inOrder(Comparator<Long> idsByCall) {
         List<Entry> all = new ArrayList<>(executed.keySet());
         all.addAll(reads.values());

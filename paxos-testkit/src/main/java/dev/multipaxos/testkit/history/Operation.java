@@ -4,29 +4,30 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A call and what came of it. Times are in any unit in which they never fall; of two operations the first <i>precedes</i> the
- * second if it returned at a smaller time than the second was invoked.
+ * A client call and its outcome. Times may be in any unit but must never decrease. One operation <i>precedes</i>
+ * another if its return time is less than the other's invocation time.
  *
- * @param id unique within its history
- * @param client who called; a name for readers, one client may have several calls open
- * @param command what was asked for
- * @param invokedAt when it was called: not later than that
- * @param returnedAt when the caller knew the outcome, not earlier than that; {@link #NEVER} if it still waits
- * @param outcome what it knew then
- * @param <C> commands
- * @param <R> answers
+ * @param id an id that is unique within the history
+ * @param client the caller, used only as a label; one client may have several calls pending
+ * @param command the requested command
+ * @param invokedAt a time no later than the actual invocation
+ * @param returnedAt a time no earlier than when the caller learned the outcome, or {@link #NEVER} if it is still
+ *     waiting
+ * @param outcome the outcome known to the caller at that time
+ * @param <C> the command type
+ * @param <R> the result type
  */
 public record Operation<C, R extends @Nullable Object>(
         long id, int client, C command, long invokedAt, long returnedAt, Outcome<R> outcome) {
 
-    /** When a call returned that did not. */
+    /** The return time of a call that has not returned. */
     public static final long NEVER = Long.MAX_VALUE;
 
     /**
      * Checks the times and the outcome.
      *
-     * @throws IllegalArgumentException if it returned before it was called, was answered without returning, or has no
-     *     outcome
+     * @throws IllegalArgumentException if the operation returned before it was invoked, has a known outcome without
+     *     having returned, or has a null outcome
      */
     public Operation {
         if (outcome == null) {
@@ -40,40 +41,37 @@ public record Operation<C, R extends @Nullable Object>(
         }
     }
 
-    /** {@return whether there is an answer, so that it was executed} */
+    /** {@return whether the operation has a result, which implies that it was executed} */
     public boolean isAnswered() {
         return outcome instanceof Outcome.Answered;
     }
 
-    /**
-     * {@return whether it was certainly executed, by its return: there is an answer, or it is only known that there was
-     * one}
-     */
+    /** {@return whether the operation was definitely executed before it returned, with a known or unknown result} */
     public boolean isExecuted() {
         return isAnswered() || outcome instanceof Outcome.Executed;
     }
 
-    /** {@return whether it was certainly not executed} */
+    /** {@return whether the operation was definitely not executed} */
     public boolean isNotExecuted() {
         return outcome instanceof Outcome.NotExecuted;
     }
 
-    /** {@return by when it was executed, if it ever was: at any time, if the outcome is unknown} */
+    /** {@return the latest possible execution time, which is unbounded if the outcome is unknown} */
     long executedBy() {
         return isExecuted() ? returnedAt : NEVER;
     }
 
-    /** {@return whether this can have been the answer} */
+    /** {@return whether the given result is consistent with the outcome} */
     boolean mayGet(@Nullable Object answer) {
         return !(outcome instanceof Outcome.Answered<R> answered) || Objects.equals(answered.answer(), answer);
     }
 
-    /** {@return the same call, of which something else is known} */
+    /** {@return a copy with another outcome} */
     Operation<C, R> with(Outcome<R> other) {
         return new Operation<>(id, client, command, invokedAt, returnedAt, other);
     }
 
-    /** {@return as in {@code #7 client 2 [12, 15] Get[key=x] -> 1}} */
+    /** {@return a description such as {@code #7 client 2 [12, 15] Get[key=x] -> 1}} */
     @Override
     public String toString() {
         return "#" + id + " client " + client + " [" + invokedAt + ", " + (returnedAt == NEVER ? "" : returnedAt) + "] "

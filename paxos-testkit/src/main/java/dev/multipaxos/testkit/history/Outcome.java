@@ -3,17 +3,17 @@ package dev.multipaxos.testkit.history;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a caller knows of its call at the end.
+ * The final outcome of a call, as known to its caller.
  *
- * @param <R> answers
+ * @param <R> the result type
  */
 public sealed interface Outcome<R extends @Nullable Object> {
 
     /**
-     * It was executed, between the call and the answer.
+     * The command was executed between the invocation and the response.
      *
-     * @param answer what came back; null is an answer like others
-     * @param <R> answers
+     * @param answer the result; null is an ordinary result
+     * @param <R> the result type
      */
     record Answered<R extends @Nullable Object>(R answer) implements Outcome<R> {
         @Override
@@ -23,10 +23,10 @@ public sealed interface Outcome<R extends @Nullable Object> {
     }
 
     /**
-     * It was executed, between the call and the return, but what it was answered is not known: a write that was only
-     * acknowledged, or a log that does not keep answers.
+     * The command was executed between the invocation and the return, but its result is unknown. Examples are a write
+     * that was only acknowledged and a log that does not keep results.
      *
-     * @param <R> answers
+     * @param <R> the result type
      */
     record Executed<R extends @Nullable Object>() implements Outcome<R> {
         @Override
@@ -36,9 +36,9 @@ public sealed interface Outcome<R extends @Nullable Object> {
     }
 
     /**
-     * It was not executed and will not be: {@code PaxosException.mayHaveBeenApplied()} is false.
+     * The command was not executed and never will be: {@code PaxosException.mayHaveBeenApplied()} is false.
      *
-     * @param <R> answers
+     * @param <R> the result type
      */
     record NotExecuted<R extends @Nullable Object>() implements Outcome<R> {
         @Override
@@ -48,10 +48,10 @@ public sealed interface Outcome<R extends @Nullable Object> {
     }
 
     /**
-     * It was executed at some time after the call, even long after the caller gave up, or never: a deadline passed, or the caller
-     * is still waiting.
+     * The call timed out or is still pending. The command may be executed at any time after the invocation, even long
+     * after the caller gave up, or never.
      *
-     * @param <R> answers
+     * @param <R> the result type
      */
     record Unknown<R extends @Nullable Object>() implements Outcome<R> {
         @Override

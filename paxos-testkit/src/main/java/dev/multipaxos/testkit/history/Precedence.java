@@ -5,14 +5,15 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Who ended before whom began. The committed transactions stand in rows by their end: all in one for real time, else
- * one row for each client. What precedes a transaction is a beginning of its row, so one place says it all.
+ * Determines which transactions ended before another began. Committed transactions are sorted by end time in rows: a
+ * single row for real-time order, or else one row per client. The predecessors of a transaction are a prefix of its
+ * row, so one index identifies them all.
  */
 final class Precedence {
 
     private final IndexedHistory history;
     private final boolean byClient;
-    private final List<Integer> ended = new ArrayList<>(); // row after row
+    private final List<Integer> ended = new ArrayList<>(); // the rows, concatenated
 
     Precedence(IndexedHistory history, List<Integer> counting, Order order) {
         this.history = history;
@@ -39,7 +40,7 @@ final class Precedence {
         return place == 0 || rowOf(at(place - 1)) != rowOf(at(place));
     }
 
-    /** {@return the last place of those that precede it; -1 if none does} */
+    /** {@return the index of the last transaction that precedes the given one, or -1 if none does} */
     int lastBefore(int t) {
         int row = rowOf(t);
         long begin = history.get(t).begin();

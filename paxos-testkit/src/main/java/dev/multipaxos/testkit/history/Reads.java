@@ -8,15 +8,16 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which commands seem to be reads: a {@link Search} has never seen them change a state. A read whose answer fits is
- * best put into the order at once, and nothing else needs to be tried in its place. That is relied on before it is
- * known, so the search must look again when it has found nothing: whether these commands leave all states alone that it
- * came to.
+ * Tracks the commands that appear to be reads, because a {@link Search} has never seen them change a state. A read
+ * whose result matches can be placed in the order immediately, with no need to try alternatives. The search relies on
+ * this before it is proven. If it finds no order, it must therefore verify that these commands leave every visited
+ * state unchanged.
  */
 final class Reads<C> {
 
     /**
-     * Only commands of which one in so many operations consists are worth that look, and there cannot be more of them.
+     * Only a command that makes up at least one in this many operations is worth verifying. That also limits such
+     * commands to this number.
      */
     private static final int COMMANDS_MAX = 10;
 
@@ -34,7 +35,7 @@ final class Reads<C> {
         });
     }
 
-    /** {@return whether to take this for a read} */
+    /** {@return whether to treat the command as a read} */
     boolean relyOn(C command) {
         boolean isRead = reads.contains(command);
         if (isRead) {
@@ -52,7 +53,7 @@ final class Reads<C> {
         return Set.copyOf(reliedOn);
     }
 
-    /** {@return whether something was relied on that was wrong; then forgets it, since the search begins anew} */
+    /** Returns whether the search relied on a wrong assumption, and resets, because the search then starts again. */
     boolean wereWrong() {
         boolean were = wasWrong;
         wasWrong = false;

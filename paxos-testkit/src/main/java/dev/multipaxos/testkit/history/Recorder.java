@@ -9,46 +9,46 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes a {@link History} while it happens. All methods may be called on any thread.
+ * Records a {@link History} during a run. All methods may be called on any thread.
  *
- * <p>Every event gets a time of its own, in the order of the calls to this object: the clock's if it is later than the one
- * before, else the next number. So no two events have the same time, and what precedes what does not depend on how fine the
- * clock is. Say {@link #invoked} before you call, and the outcome after you have it.
+ * <p>Every event gets a unique time, in the order of the calls to this object: the clock's time if that is later than
+ * the previous event's, or else the previous time plus one. Precedence therefore does not depend on the clock's
+ * resolution. Call {@link #invoked} before you send a request, and record the outcome after you receive it.
  *
- * @param <C> commands
- * @param <R> answers
+ * @param <C> the command type
+ * @param <R> the result type
  */
 public final class Recorder<C, R extends @Nullable Object> {
 
     private final LongSupplier clock;
     private final List<Operation<C, R>> operations = new ArrayList<>(); // by id
-    private long last = -1; // the time of the event before
+    private long last = -1; // the time of the previous event
 
-    /** Times count the events. */
+    /** Creates a recorder whose times are event counts. */
     public Recorder() {
         this(() -> 0);
     }
 
     /**
-     * Times come from a clock, so that they mean something to readers.
+     * Creates a recorder whose times come from a clock, which makes reports easier to read.
      *
-     * @param clock from 0 on, in any unit; called by one thread at a time
+     * @param clock a clock that starts at 0, in any unit; called by one thread at a time
      */
     public Recorder(LongSupplier clock) {
         this.clock = clock;
     }
 
-    /** {@return a time after all events until now and before all to come} */
+    /** {@return a time after all past events and before all future ones} */
     public synchronized long time() {
         last = Math.max(last + 1, clock.getAsLong());
         return last;
     }
 
     /**
-     * A client is about to call.
+     * Records that a client is about to make a call.
      *
-     * @param client who
-     * @param command what it asks for
+     * @param client the client
+     * @param command the requested command
      * @return the id of the operation: 0, 1, 2 …
      */
     public synchronized long invoked(int client, C command) {
@@ -58,37 +58,37 @@ public final class Recorder<C, R extends @Nullable Object> {
     }
 
     /**
-     * It has the answer.
+     * Records that the client received the result.
      *
-     * @param id what {@link #invoked} answered
-     * @param answer the answer
+     * @param id the id returned by {@link #invoked}
+     * @param answer the result
      */
     public void answered(long id, R answer) {
         ended(id, new Outcome.Answered<>(answer));
     }
 
     /**
-     * It knows that the command was executed, but not what the answer was.
+     * Records that the command was executed, but that the client does not know its result.
      *
-     * @param id what {@link #invoked} answered
+     * @param id the id returned by {@link #invoked}
      */
     public void executed(long id) {
         ended(id, new Outcome.Executed<>());
     }
 
     /**
-     * It was told that the command was not executed and will not be.
+     * Records that the command was not executed and never will be.
      *
-     * @param id what {@link #invoked} answered
+     * @param id the id returned by {@link #invoked}
      */
     public void notExecuted(long id) {
         ended(id, new Outcome.NotExecuted<>());
     }
 
     /**
-     * It gave up; the command may still take effect. To say nothing means the same.
+     * Records that the client gave up, so the command may still take effect. Recording no outcome means the same.
      *
-     * @param id what {@link #invoked} answered
+     * @param id the id returned by {@link #invoked}
      */
     public void unknown(long id) {
         ended(id, new Outcome.Unknown<>());
@@ -109,13 +109,13 @@ public final class Recorder<C, R extends @Nullable Object> {
     }
 
     /**
-     * Makes a call and records it. A {@link PaxosException} says itself whether the command may have been executed; of any other
-     * failure, and of an exception that {@code call} throws, that is not known.
+     * Makes a call and records it. A {@link PaxosException} reports whether the command may have been executed. For any
+     * other failure, and for an exception thrown by {@code call}, the outcome is unknown.
      *
-     * @param client who calls
-     * @param command what it asks for
+     * @param client the client
+     * @param command the requested command
      * @param call makes the call, for instance {@code () -> node.propose(command)}
-     * @return the call's future; when it is complete, the outcome is recorded
+     * @return the call's future, which completes after the outcome has been recorded
      */
     public CompletableFuture<R> record(int client, C command, Supplier<? extends CompletableFuture<R>> call) {
         long id = invoked(client, command);
@@ -130,7 +130,7 @@ public final class Recorder<C, R extends @Nullable Object> {
         });
     }
 
-    /** {@return what was recorded until now; calls that are open are of unknown outcome} */
+    /** {@return the history so far, in which pending calls have an unknown outcome} */
     public synchronized History<C, R> history() {
         return History.of(operations);
     }

@@ -13,7 +13,8 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The arrows of one register. The timestamps give the order of its writes, and a value tells which of them was read.
+ * Adds the dependency edges of one register. Timestamps order its writes, and a value identifies the write that was
+ * read.
  */
 final class RegisterArrows {
 
@@ -23,10 +24,11 @@ final class RegisterArrows {
     private final Absences absences;
 
     private final List<Written> order = new ArrayList<>(); // the last write of each transaction that counts
-    private final List<Presence> presences = new ArrayList<>(); // those that a deletion ended
+    private final List<Presence> presences = new ArrayList<>(); // the intervals that a deletion ended
     private @Nullable Written presentSince; // the write after which it was never absent again
     private final Map<Integer, Written> foundSince =
-            new HashMap<>(); // for each writer that found a value, the same until then
+            // For each writer that overwrote a value: the write since which the register had been present.
+            new HashMap<>();
 
     RegisterArrows(IndexedHistory history, KeyHistory key, Graph graph, Absences absences) {
         this.history = history;
@@ -46,7 +48,7 @@ final class RegisterArrows {
         order.sort((a, b) -> history.compareTimestamps(a.by, b.by));
     }
 
-    /** {@return what is wrong without any circle} */
+    /** Adds the edges, and returns an anomaly that is evident without a cycle, or null. */
     @Nullable
     Anomaly draw() {
         for (int i = 0; i < order.size(); i++) {
@@ -65,7 +67,7 @@ final class RegisterArrows {
             }
             trackPresence(written);
         }
-        boolean mayVanish = false; // then a read that finds it absent says nothing
+        boolean mayVanish = false; // if true, a read that finds the register absent proves nothing
         for (Written unknown : key.unknownWrites) {
             mayVanish |= history.mayHaveDeleted(unknown);
         }
@@ -126,7 +128,7 @@ final class RegisterArrows {
         return null;
     }
 
-    /** It is absent at first and after each deletion. A reader that writes it, too, has its place among the writes. */
+    /** A register is absent initially and after each deletion. A reader that also writes it is ordered by its write. */
     private void drawAbsent(Seen read) {
         Written missed = foundSince.getOrDefault(read.by(), presentSince);
         if (missed != null) {

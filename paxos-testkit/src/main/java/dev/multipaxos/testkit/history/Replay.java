@@ -8,26 +8,28 @@ import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** The check with the witness: the transactions that count run on one map, in the order of their timestamps. */
+/**
+ * Checks the order that the database claims, by replaying the transactions that count on one map in timestamp order.
+ */
 final class Replay {
 
     private static final String NEEDED_FOR = "its place in the replay";
 
-    /** A key of the map. */
+    /** The state of one key. */
     private static final class Cell {
         final List<Object> elements = new ArrayList<>();
 
         @Nullable
         Object value;
 
-        int writer = -1; // the last one
-        int reader = -1; // of those that read it and write anything, the first at the latest timestamp
+        int writer = -1; // the last writer
+        int reader = -1; // the first non-read-only transaction that read it at the latest timestamp
     }
 
     private final IndexedHistory history;
     private final List<Integer> sorted;
     private final Cell[] cells;
-    private final List<Integer> deleters = new ArrayList<>(); // of unknown outcome; nothing else explains some read
+    private final List<Integer> deleters = new ArrayList<>(); // unknown outcome, but needed to explain a read
 
     private Replay(IndexedHistory history) {
         this.history = history;
@@ -56,7 +58,7 @@ final class Replay {
                 Anomaly weaker = late != null && order == Order.REAL_TIME ? replay.outOfOrder(Order.CLIENT) : null;
                 return weaker != null ? weaker : late;
             }
-            history.count(replay.deleters); // what else they did has to fit, too
+            history.count(replay.deleters); // their other steps must be consistent too
         }
     }
 
@@ -118,8 +120,8 @@ final class Replay {
     }
 
     /**
-     * A deletion has no value that would show who was read. If several may have been, none is known to have taken
-     * effect.
+     * Looks for a deletion of unknown outcome that explains an absent read. A deletion has no value that identifies its
+     * writer, so if several are possible, none is known to have taken effect.
      */
     private boolean findDeleter(int reader, KeyHistory key, Cell cell) {
         if (cell.writer == reader) {
@@ -180,7 +182,7 @@ final class Replay {
 
     private @Nullable Anomaly outOfOrder(Order order) {
         Precedence precedence = new Precedence(history, sorted, order);
-        int[] highest = new int[precedence.places()]; // who has the highest timestamp of a row up to a place
+        int[] highest = new int[precedence.places()]; // the transaction with the highest timestamp in a row's prefix
         for (int place = 0; place < highest.length; place++) {
             int t = precedence.at(place);
             boolean rises = precedence.beginsRow(place) || history.timestamp(highest[place - 1]) < history.timestamp(t);

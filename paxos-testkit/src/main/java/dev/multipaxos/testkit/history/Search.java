@@ -8,16 +8,16 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Looks for an order of operations that explains their answers. Those that were executed <i>must</i> be in it, between
- * their call and their return; those of unknown outcome <i>may</i> be in it, anywhere after their call, and those that
- * are excused between their call and their return.
+ * Searches for an order of operations that explains their results. Executed operations <i>must</i> be in the order,
+ * between their invocation and their return. Operations of unknown outcome <i>may</i> be in it anywhere after their
+ * invocation, and excused ones between their invocation and their return.
  *
- * <p>It is Wing and Gong's search ("Testing and verifying concurrent objects", 1993): the next of the order is any that
- * was called before the first return to come; if the specification contradicts its answer, try another, and if none is
- * left, go back. With it goes what makes it bearable, Lowe's memory ("Testing for linearizability", 2017): the same
- * operations in another order that led to the same state lead to nothing new ({@link Visited}). Where the answer of a
- * read fits, nothing else is tried ({@link Reads}). Optional operations are used only where they change the state, and
- * no more of them at a time than it takes.
+ * <p>This is Wing and Gong's backtracking search ("Testing and verifying concurrent objects", 1993). The next operation
+ * can be any that was invoked before the earliest pending return. If the specification contradicts its result, the
+ * search tries another, and backtracks when none is left. Lowe's memoization ("Testing for linearizability", 2017)
+ * makes this practical: the same set of operations leading to the same state is not explored twice ({@link Visited}).
+ * When the result of a read matches, no alternative is tried ({@link Reads}). Optional operations are used only where
+ * they change the state, and only as many in a row as necessary.
  */
 final class Search<S extends @Nullable Object, C, R extends @Nullable Object> {
 
@@ -27,12 +27,12 @@ final class Search<S extends @Nullable Object, C, R extends @Nullable Object> {
         GIVEN_UP
     }
 
-    /** How to get from one operation that must be in the order to the next: over some that may be, or over none. */
+    /** A possibly empty sequence of optional operations between two required ones. */
     private static final class Way<S extends @Nullable Object> {
         final @Nullable Way<S> before;
-        final int last; // of the optional operations, if there is a way before
+        final int last; // the last optional operation; valid only if before is not null
         final S state;
-        boolean isEnd; // longer ways that begin so lead nowhere
+        boolean isEnd; // extending this sequence cannot succeed
 
         Way(@Nullable Way<S> before, int last, S state) {
             this.before = before;
@@ -56,12 +56,12 @@ final class Search<S extends @Nullable Object, C, R extends @Nullable Object> {
         }
     }
 
-    /** A place behind an operation that must be in the order, and the ways on from there, the shortest first. */
+    /** A choice point after a required operation, with the sequences that continue from it, shortest first. */
     private static final class Junction<S extends @Nullable Object> {
         final List<Way<S>> ways = new ArrayList<>(1);
-        int tried; // ways before the one that is tried
-        int extended; // ways to which one more optional operation was added
-        int next; // the operation that is tried behind the way, or NONE if none is left
+        int tried; // the index of the sequence being tried
+        int extended; // the number of sequences already extended by an optional operation
+        int next; // the operation to try after the sequence, or NONE if none is left
 
         Junction(S state, int next) {
             ways.add(new Way<>(null, Candidates.NONE, state));
@@ -82,7 +82,7 @@ final class Search<S extends @Nullable Object, C, R extends @Nullable Object> {
     private long steps;
     private long end = Long.MIN_VALUE;
 
-    /** Those that are excused, by their ids, need not be in the order, and their answers are ignored. */
+    /** Creates a search. Operations with an excused id need not be in the order, and their results are ignored. */
     Search(Specification<S, C, R> specification, List<Operation<C, R>> all, Set<Long> excused, long stepsMax) {
         this.specification = specification;
         this.stepsMax = stepsMax;
@@ -139,7 +139,7 @@ final class Search<S extends @Nullable Object, C, R extends @Nullable Object> {
         }
     }
 
-    /** The operation that was tried fits, but leads nowhere. */
+    /** Backtracks from an operation whose result matched but that led to a dead end. */
     private void failed(Junction<S> here, S after) {
         candidates.putBack(here.next);
         boolean wasRead = Objects.equals(here.way().state, after)
@@ -149,7 +149,7 @@ final class Search<S extends @Nullable Object, C, R extends @Nullable Object> {
         here.next = wasRead ? Candidates.NONE : candidates.mustAfter(here.next);
     }
 
-    /** Nothing fits behind this way. Longer ones come last. */
+    /** Moves to the next sequence after the current one has failed. Longer sequences are tried last. */
     private boolean tryNextWay(Junction<S> here) {
         here.way().back().forEach(candidates::putBack);
         here.tried++;
@@ -200,9 +200,9 @@ final class Search<S extends @Nullable Object, C, R extends @Nullable Object> {
         return reads.wereWrong();
     }
 
-    // ---- what came out ----
+    // ---- results ----
 
-    /** {@return how many times the specification was asked} */
+    /** {@return the number of calls to the specification} */
     long steps() {
         return steps;
     }
@@ -218,7 +218,8 @@ final class Search<S extends @Nullable Object, C, R extends @Nullable Object> {
     }
 
     /**
-     * {@return if there is no order, the first return that none gets past: what was called later plays no part in that}
+     * If no order exists, returns the time of the first return that no order gets past. Later invocations are
+     * irrelevant.
      */
     long end() {
         return end;

@@ -5,29 +5,30 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What an object does when there is one copy of it, used by one caller at a time. A read is a command that leaves the state as it
- * is. The checkers call it very often and in any order: it must be deterministic, must not throw, and must not change anything.
+ * The sequential behavior of an object: one copy, used by one caller at a time. A read is a command that leaves the
+ * state unchanged. The checkers call a specification very often and in any order, so it must be deterministic, must not
+ * throw, and must have no side effects.
  *
- * @param <S> states: immutable, compared by value, null like others; small ones are checked faster
- * @param <C> commands, reads among them; compared by value
- * @param <R> answers, compared by value, null like others
+ * @param <S> the state type: immutable, compared by value, and possibly null; small states are checked faster
+ * @param <C> the command type, including reads; compared by value
+ * @param <R> the result type: compared by value, and possibly null
  */
 public interface Specification<S extends @Nullable Object, C, R extends @Nullable Object> {
 
-    /** The only partition of an object that has no others. */
+    /** The partition key of an object that has only one partition. */
     Object WHOLE = "the whole object";
 
     /**
-     * What one command does.
+     * The effect of one command.
      *
-     * @param state the state after it
-     * @param answer what its caller gets
-     * @param <S> states
-     * @param <R> answers
+     * @param state the state after the command
+     * @param answer the result returned to the caller
+     * @param <S> the state type
+     * @param <R> the result type
      */
     record Step<S extends @Nullable Object, R extends @Nullable Object>(S state, R answer) {}
 
-    /** {@return the state before the first command, of every partition} */
+    /** {@return the initial state of every partition} */
     S initial();
 
     /**
@@ -40,10 +41,10 @@ public interface Specification<S extends @Nullable Object, C, R extends @Nullabl
     Step<S, R> step(S state, C command);
 
     /**
-     * Says which part of the object a command is about, for instance its key. Commands of different partitions must know nothing
-     * of each other: each partition has its own state, beginning with {@link #initial}. Then a history is linearizable if and
-     * only if each partition's is (Herlihy and Wing, 1990, §3.3: locality), and it is checked piece by piece, which is faster by
-     * orders of magnitude (Horn and Kroening, 2015).
+     * Returns the partition that a command accesses, for instance its key. Commands in different partitions must be
+     * independent: each partition has its own state, starting from {@link #initial}. A history is then linearizable if
+     * and only if each partition's history is (Herlihy and Wing, 1990, §3.3: locality). Checking partitions separately
+     * is faster by orders of magnitude (Horn and Kroening, 2015).
      *
      * @param command the command
      * @return a key, compared by value
@@ -53,14 +54,14 @@ public interface Specification<S extends @Nullable Object, C, R extends @Nullabl
     }
 
     /**
-     * Makes a specification from a function.
+     * Creates a specification from a function.
      *
      * @param initial the state before the first command
-     * @param step what a command does
-     * @param <S> states
-     * @param <C> commands
-     * @param <R> answers
-     * @return the specification of an object of one partition
+     * @param step the effect of a command
+     * @param <S> the state type
+     * @param <C> the command type
+     * @param <R> the result type
+     * @return a specification with one partition
      */
     static <S extends @Nullable Object, C, R extends @Nullable Object> Specification<S, C, R> of(
             S initial, BiFunction<? super S, ? super C, Step<S, R>> step) {
@@ -68,15 +69,15 @@ public interface Specification<S extends @Nullable Object, C, R extends @Nullabl
     }
 
     /**
-     * Makes a specification of an object that has parts from functions. Lambdas need no types here if it is known where
-     * the result goes, to a variable for instance; with {@link #partitionedBy} they do.
+     * Creates a partitioned specification from functions. Unlike with {@link #partitionedBy}, lambdas need no explicit
+     * types if the target type is known, for instance from a variable.
      *
-     * @param initial the state of every part before the first command
-     * @param step what a command does
-     * @param key what {@link #partition} shall answer, for instance the key of a map
-     * @param <S> states
-     * @param <C> commands
-     * @param <R> answers
+     * @param initial the state of every partition before the first command
+     * @param step the effect of a command
+     * @param key computes {@link #partition}, for instance the key of a map
+     * @param <S> the state type
+     * @param <C> the command type
+     * @param <R> the result type
      * @return the specification
      */
     static <S extends @Nullable Object, C, R extends @Nullable Object> Specification<S, C, R> of(
@@ -85,10 +86,10 @@ public interface Specification<S extends @Nullable Object, C, R extends @Nullabl
     }
 
     /**
-     * Divides the object.
+     * Partitions the object.
      *
-     * @param key what {@link #partition} shall answer
-     * @return a specification that is else like this one
+     * @param key computes {@link #partition}
+     * @return a specification that is otherwise the same as this one
      */
     default Specification<S, C, R> partitionedBy(Function<? super C, ?> key) {
         return new FunctionSpecification<>(initial(), this::step, key);

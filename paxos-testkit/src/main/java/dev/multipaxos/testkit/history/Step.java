@@ -5,15 +5,15 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A read or a write of a {@link Transaction}. A key is a list or a register, not both; all keys start absent. Only the
- * value of a register may be null; any other null is refused with a {@link NullPointerException}.
+ * A read or a write of a {@link Transaction}. A key is either a list or a register, and all keys start absent. Only the
+ * value of a register may be null. Any other null causes a {@link NullPointerException}.
  *
- * @param <K> keys, compared by value
- * @param <V> elements of lists and values of registers, compared by value
+ * @param <K> the key type, compared by value
+ * @param <V> the type of list elements and register values, compared by value
  */
 public sealed interface Step<K, V> {
 
-    /** {@return what is read or written} */
+    /** {@return the key that is read or written} */
     K key();
 
     /** {@return the step that adds an element to the end of a list} */
@@ -45,7 +45,7 @@ public sealed interface Step<K, V> {
      * @param <V> elements
      */
     record Append<K, V>(K key, V element) implements Step<K, V> {
-        /** Refuses null. */
+        /** Rejects null arguments. */
         public Append {
             Objects.requireNonNull(key, "key");
             Objects.requireNonNull(element, "element");
@@ -58,15 +58,15 @@ public sealed interface Step<K, V> {
     }
 
     /**
-     * Read a whole list.
+     * A read of a whole list.
      *
      * @param key the list
-     * @param elements what it held; none if it was absent
-     * @param <K> keys
-     * @param <V> elements
+     * @param elements the elements read; empty if the key was absent
+     * @param <K> the key type
+     * @param <V> the element type
      */
     record ReadList<K, V>(K key, List<V> elements) implements Step<K, V> {
-        /** Refuses null, and copies the elements. */
+        /** Rejects null arguments and copies the elements. */
         public ReadList {
             Objects.requireNonNull(key, "key");
             elements = List.copyOf(Objects.requireNonNull(elements, "elements; an absent key is the empty list"));
@@ -87,7 +87,7 @@ public sealed interface Step<K, V> {
      * @param <V> values
      */
     record Write<K, V>(K key, @Nullable V value) implements Step<K, V> {
-        /** Refuses a key that is null. */
+        /** Rejects a null key. */
         public Write {
             Objects.requireNonNull(key, "key");
         }
@@ -99,15 +99,15 @@ public sealed interface Step<K, V> {
     }
 
     /**
-     * Read a register.
+     * A read of a register.
      *
      * @param key the register
-     * @param value what it held; null if it was absent
-     * @param <K> keys
-     * @param <V> values
+     * @param value the value read, or null if the key was absent
+     * @param <K> the key type
+     * @param <V> the value type
      */
     record Read<K, V>(K key, @Nullable V value) implements Step<K, V> {
-        /** Refuses a key that is null. */
+        /** Rejects a null key. */
         public Read {
             Objects.requireNonNull(key, "key");
         }

@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.TreeSet;
 
-/** Operations for readers: one in a line, with a picture of who overlaps whom if there are few. */
+/** Formats operations one per line, with a timeline of their overlaps if there are few. */
 final class Table {
 
     private static final int MOMENTS_MAX = 40;
@@ -18,7 +18,7 @@ final class Table {
         return of(operations, operations);
     }
 
-    /** The picture has room for all those that are beside these in other tables. */
+    /** Formats a table whose timeline also covers the operations of adjacent tables. */
     static String of(Collection<? extends Operation<?, ?>> operations, Collection<? extends Operation<?, ?>> pictured) {
         TreeSet<Long> times = new TreeSet<>();
         for (Operation<?, ?> operation : pictured) {
@@ -44,7 +44,7 @@ final class Table {
         return table.toString();
     }
 
-    /** From the call to the answer, {@code |--|}; what has no answer may take effect for ever. */
+    /** Draws {@code |--|} from invocation to response. An operation of unknown outcome extends to the end. */
     private static String picture(Operation<?, ?> operation, List<Long> moments) {
         char[] line = new char[2 * moments.size()];
         Arrays.fill(line, ' ');

@@ -6,29 +6,30 @@ import java.util.Objects;
 import java.util.OptionalLong;
 
 /**
- * One attempt at a transaction, as its client saw it; for the {@link TransactionChecker}. Times are on one scale on
- * which they never fall. A transaction <i>precedes</i> another if it ended at a smaller time than the other began.
+ * One attempt at a transaction as its client observed it, for the {@link TransactionChecker}. All times use one scale
+ * that never decreases. A transaction <i>precedes</i> another if its end time is less than the other's begin time.
  *
- * @param client who ran it; one client may have several open
- * @param begin when it began: not later than that
- * @param end when the client knew the outcome: not earlier than that; ignored if the outcome is unknown
+ * @param client the client that ran it; one client may have several transactions in progress
+ * @param begin a time no later than its actual start
+ * @param end a time no earlier than when the client learned the outcome; ignored if the outcome is unknown
  * @param status the outcome
- * @param timestamp where the database says that it stands among the others; on any scale
- * @param steps what it read and wrote, in its own order; a read that was not answered is left out
- * @param <K> keys, compared by value
- * @param <V> elements of lists and values of registers, compared by value
+ * @param timestamp its position in the serial order according to the database, on any scale
+ * @param steps its reads and writes in program order, omitting reads that got no response
+ * @param <K> the key type, compared by value
+ * @param <V> the type of list elements and register values, compared by value
  */
 public record Transaction<K, V>(
         int client, long begin, long end, Transaction.Status status, OptionalLong timestamp, List<Step<K, V>> steps) {
 
-    /** What the client knows of the outcome. */
+    /** The outcome as known to the client. */
     public enum Status {
-        /** It took effect. */
+        /** The transaction took effect. */
         COMMITTED,
-        /** It took no effect, and never will. What it read is not checked. */
+        /** The transaction took no effect and never will. Its reads are not checked. */
         ABORTED,
         /**
-         * It may take effect at any time after its begin, or never. It counts if one that counts read what it wrote.
+         * The transaction may take effect at any time after it began, or never. It counts as committed if a transaction
+         * that counts as committed read one of its writes.
          */
         UNKNOWN
     }
@@ -49,7 +50,7 @@ public record Transaction<K, V>(
         }
     }
 
-    /** {@return as in {@code client 2 [12, 15] committed @7: read x = [1], append 2 to x}} */
+    /** {@return a description such as {@code client 2 [12, 15] committed @7: read x = [1], append 2 to x}} */
     @Override
     public String toString() {
         String outcome = switch (status) {

@@ -5,17 +5,17 @@ import java.util.Objects;
 import java.util.Optional;
 
 /**
- * Were these transactions serializable? See {@code docs/guide/checking-transactions.md}.
+ * Checks whether a history of transactions is serializable. See {@code docs/guide/checking-transactions.md}.
  *
- * <p>Those that committed count, and those of unknown outcome of which one that counts read a write. Only the reads of
- * these are checked. A history may be in any order. Any thread may call; the time is about that of sorting the history
- * and reading it.
+ * <p>A transaction <i>counts</i> if it committed, or if its outcome is unknown and a transaction that counts read one
+ * of its writes. Only the reads of transactions that count are checked. The history may be in any order. The methods
+ * may be called on any thread and take about as long as sorting and reading the history.
  */
 public final class TransactionChecker {
 
-    /** What the serial order has to respect. Each asks for more than the one before it. */
+    /** The constraints on the serial order. Each is stronger than the previous one. */
     public enum Order {
-        /** Nothing: serializable. */
+        /** No constraint: serializable. */
         ANY,
         /** A transaction that ended before another of the same client began comes first. */
         CLIENT,
@@ -26,18 +26,18 @@ public final class TransactionChecker {
     private TransactionChecker() {}
 
     /**
-     * Checks the order that the database claims: replays the transactions on one map in the order of their timestamps.
-     * At one timestamp those that write come before those that only read, and must not conflict with each other. Where
-     * {@code order} puts one transaction before another, its timestamp is smaller; or equal, if the other only reads.
+     * Checks the order that the database claims by replaying the transactions on one map in timestamp order. At equal
+     * timestamps, writers come before read-only transactions and must not conflict with each other. If {@code order}
+     * puts one transaction before another, its timestamp must be smaller, or may be equal if the other is read-only.
      *
-     * @param history all transactions that wrote, and any that read. Values may repeat, except those that a transaction
-     *     of unknown outcome wrote
-     * @param order what the timestamps have to respect
-     * @param <K> keys
-     * @param <V> elements and values
-     * @return the first thing that is wrong; empty if the timestamps explain all reads
-     * @throws IllegalArgumentException if a transaction that counts has steps and no timestamp, a key is both a list
-     *     and a register, or what a transaction of unknown outcome wrote is not unique within its key
+     * @param history all writing transactions and any reading ones; values may repeat, except those written by a
+     *     transaction of unknown outcome
+     * @param order the constraints that the timestamps must respect
+     * @param <K> the key type
+     * @param <V> the type of elements and values
+     * @return the first anomaly, or empty if the timestamps explain all reads
+     * @throws IllegalArgumentException if a transaction that counts has steps but no timestamp, a key is both a list
+     *     and a register, or a value written by a transaction of unknown outcome is not unique within its key
      */
     public static <K, V> Optional<Anomaly> byTimestamps(List<Transaction<K, V>> history, Order order) {
         Objects.requireNonNull(order, "order");
@@ -45,15 +45,15 @@ public final class TransactionChecker {
     }
 
     /**
-     * Checks without trust in the claimed order: finds out from the reads who must have come before whom, and looks for
-     * a circle. Lists need no timestamps. The order of the writes to a register is that of their timestamps.
+     * Checks a history without trusting the claimed order. Infers dependencies between transactions from the reads and
+     * searches for a cycle. Lists need no timestamps. Writes to a register are ordered by their timestamps.
      *
-     * @param history all transactions that wrote, and any that read. No element or value is written twice to one key
-     * @param order what the serial order has to respect
-     * @param <K> keys
-     * @param <V> elements and values
-     * @return what is wrong under the weakest order that shows something; empty if nothing was found, which proves the
-     *     history right unless registers were deleted
+     * @param history all writing transactions and any reading ones; no element or value may be written twice to one key
+     * @param order the constraints that the serial order must respect
+     * @param <K> the key type
+     * @param <V> the type of elements and values
+     * @return the anomaly under the weakest order that shows one, or empty if none was found, which proves the history
+     *     correct unless registers were deleted
      * @throws IllegalArgumentException if an element or value is not unique within its key, a key is both a list and a
      *     register, or one of several writers of a register counts and has no timestamp
      */

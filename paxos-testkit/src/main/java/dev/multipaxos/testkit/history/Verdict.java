@@ -4,39 +4,40 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the {@link LinearizabilityChecker} found out.
+ * The result of the {@link LinearizabilityChecker}.
  *
- * @param kind yes, no, or neither
- * @param operations if linearizable, an order that explains all answers: those executed, and those of unknown outcome
- *     that must have taken effect; if not, few operations whose answers no order explains, whatever others did, or were
- *     answered; if undecided, those of the partition that was too hard
- * @param steps how many times the specification was asked
- * @param message the same, for readers
- * @param <C> commands
- * @param <R> answers
+ * @param kind whether the history is linearizable, not linearizable, or undecided
+ * @param operations if linearizable, an order that explains all results, made of the executed operations and those of
+ *     unknown outcome that must have taken effect; if not, a small set of operations whose results no order explains,
+ *     regardless of the effects or results of the others; if undecided, the operations of the partition that exceeded
+ *     the step limit
+ * @param steps the number of calls to the specification
+ * @param message a human-readable description
+ * @param <C> the command type
+ * @param <R> the result type
  */
 public record Verdict<C, R extends @Nullable Object>(
         Kind kind, List<Operation<C, R>> operations, long steps, String message) {
 
-    /** Yes, no, or neither. */
+    /** The possible verdicts. */
     public enum Kind {
-        /** One order explains all answers. */
+        /** An order exists that explains all results. */
         LINEARIZABLE,
-        /** No order does. */
+        /** No order explains all results. */
         NOT_LINEARIZABLE,
-        /** The search was given up. */
+        /** The search reached its step limit. */
         UNDECIDED
     }
 
-    /** {@return whether one order explains all answers} */
+    /** {@return whether an order exists that explains all results} */
     public boolean isLinearizable() {
         return kind == Kind.LINEARIZABLE;
     }
 
     /**
-     * For tests: fails unless the history is linearizable; what is undecided fails, too.
+     * Asserts that the history is linearizable. An undecided verdict also fails.
      *
-     * @throws AssertionError with the message
+     * @throws AssertionError with the verdict's message, if the history is not known to be linearizable
      */
     public void orThrow() {
         if (!isLinearizable()) {

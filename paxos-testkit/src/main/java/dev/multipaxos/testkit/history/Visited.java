@@ -12,16 +12,19 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where a {@link Search} has been: which operations were in the order, whichever way, and the state that they led to.
- * To be there again leads to nothing new. Neither does it if more of the optional operations are used up: whatever can
- * follow could have followed before. Without that rule, each choice of optional writes would be a place of its own.
+ * The configurations that a {@link Search} has visited: the set of operations in the order and the resulting state.
+ * Revisiting one yields nothing new. Neither does a visit that has used a superset of the optional operations, because
+ * every continuation was also possible before. Without that rule, each choice of optional writes would be a separate
+ * configuration.
  */
 final class Visited<S extends @Nullable Object> {
 
-    /** To compare with more of them takes longer than it saves. */
+    /** The maximum number of sets to compare with. More comparisons cost more time than they save. */
     private static final int COMPARED_MAX = 30;
 
-    /** Those that must be in the order, as bits: all words before {@code from} are full, all behind these are empty. */
+    /**
+     * A state and a bit set of required operations. Words before {@code from} are full, and omitted later ones empty.
+     */
     private static final class Place {
         private final int from;
         private final long[] must;
@@ -52,10 +55,10 @@ final class Visited<S extends @Nullable Object> {
 
     private final Set<S> states = new HashSet<>();
     private final Map<Place, List<long[]>> used =
-            new HashMap<>(); // at each place, the optional ones: the first choices
-    private final Map<Place, Set<LongBuffer>> usedElse = new HashMap<>(); // the others
+            new HashMap<>(); // The first sets of optional operations used in each configuration.
+    private final Map<Place, Set<LongBuffer>> usedElse = new HashMap<>(); // any further sets
 
-    /** {@return whether this is new; then it is not any more} */
+    /** Records a configuration and returns whether it is new. */
     boolean add(Candidates<?, ?> candidates, S state) {
         states.add(state);
         Place place = new Place(candidates.fullWords(), candidates.mustTaken(), state);
@@ -79,7 +82,7 @@ final class Visited<S extends @Nullable Object> {
         return states;
     }
 
-    /** Forgets everything, and begins at a state. */
+    /** Clears all configurations and starts from the given state. */
     void begin(S initial) {
         states.clear();
         states.add(initial);

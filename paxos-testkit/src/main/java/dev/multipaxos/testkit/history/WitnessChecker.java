@@ -8,45 +8,48 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks that the order of the log explains a history: the order that the {@link LinearizabilityChecker} has to search for is
- * known, so the time is that of sorting, whatever the number of clients. It also sees what clients cannot, such as a command
- * that was executed though its caller was told that it was not and whose effect nobody has read yet.
+ * Checks that the log order explains a history. The order that the {@link LinearizabilityChecker} must search for is
+ * known here, so the check costs only a sort, regardless of the number of clients. It also detects faults that clients
+ * cannot, such as a command that was executed although it was reported as not executed, and whose effect has not been
+ * read yet.
  *
- * <p>Each violation begins with the name of what does not hold:
+ * <p>Each violation begins with the name of the violated property:
  *
  * <ul>
- *   <li><b>validity</b>: what is executed was asked for, and not before it was asked for
- *   <li><b>exactly once</b>: an answered command stands at one position, one of unknown outcome at one at most, and no two at the
- *       same; an answered read, too, has a place
- *   <li><b>definite failure</b>: what callers were told was not executed was not
- *   <li><b>real time</b>: who returned before another was invoked stands before it; nobody was answered before the execution
- *   <li><b>answers</b>: the clients got what the specification answers in the order of the log; reads change nothing
+ *   <li><b>validity</b>: every executed command was requested, and was not executed before its request
+ *   <li><b>exactly once</b>: a command with a response has exactly one position, a command of unknown outcome has at
+ *       most one, and no two commands share one; a read with a response also has a position
+ *   <li><b>definite failure</b>: a command reported as not executed was not executed
+ *   <li><b>real time</b>: an operation that returned before another was invoked is ordered before it, and no response
+ *       precedes its execution
+ *   <li><b>answers</b>: clients received the results that the specification gives in log order, and reads change
+ *       nothing
  * </ul>
  *
  * <p>Immutable: one checker may be used for many histories.
  *
- * @param <S> states
- * @param <C> commands
- * @param <R> answers
+ * @param <S> the state type
+ * @param <C> the command type
+ * @param <R> the result type
  */
 public final class WitnessChecker<S extends @Nullable Object, C, R extends @Nullable Object> {
 
     private final Specification<S, C, R> specification;
 
     /**
-     * Makes a checker.
+     * Creates a checker.
      *
-     * @param specification what the object should do
+     * @param specification the expected behavior of the object
      */
     public WitnessChecker(Specification<S, C, R> specification) {
         this.specification = specification;
     }
 
     /**
-     * For tests: fails unless the log explains the history.
+     * Asserts that the log explains the history.
      *
-     * @param history what the clients saw
-     * @param log what was executed
+     * @param history the operations that the clients observed
+     * @param log the recorded executions
      * @throws AssertionError naming every violation
      */
     public void check(History<C, R> history, LogWitness log) {
@@ -57,20 +60,20 @@ public final class WitnessChecker<S extends @Nullable Object, C, R extends @Null
     }
 
     /**
-     * Compares.
+     * Compares a history with the log.
      *
-     * @param history what the clients saw
-     * @param log what was executed
-     * @return what does not hold; empty if the log explains the history
+     * @param history the operations that the clients observed
+     * @param log the recorded executions
+     * @return the violations; empty if the log explains the history
      */
     public List<String> violations(History<C, R> history, LogWitness log) {
         return new Comparison<>(specification, history, log).violations();
     }
 
-    /** One history against one log. */
+    /** The comparison of one history with one log. */
     private static final class Comparison<S extends @Nullable Object, C, R extends @Nullable Object> {
 
-        /** An operation that was asked for, at its first place. */
+        /** A requested operation at its first log position. */
         private record Placed<C, R extends @Nullable Object>(LogWitness.Entry entry, Operation<C, R> operation) {
             @Override
             public String toString() {
@@ -96,7 +99,7 @@ public final class WitnessChecker<S extends @Nullable Object, C, R extends @Null
             return violations;
         }
 
-        /** Who stands where; the first place, if a command was executed twice. */
+        /** Places the operations in log order. A command that was executed twice gets its first position. */
         private List<Placed<C, R>> place() {
             Map<Long, Operation<C, R>> operations = new HashMap<>();
             history.operations().forEach(operation -> operations.put(operation.id(), operation));
@@ -155,7 +158,7 @@ public final class WitnessChecker<S extends @Nullable Object, C, R extends @Null
             }
         }
 
-        /** Nobody may have returned before the latest call among those who stand before it. */
+        /** No operation may have returned before the latest invocation among the operations ordered before it. */
         private void checkRealTime(List<Placed<C, R>> order) {
             Placed<C, R> latest = null;
             for (Placed<C, R> placed : order) {

@@ -1,12 +1,12 @@
 /**
- * Was what the clients saw linearizable? Record a {@link dev.multipaxos.testkit.history.History} with a {@link
- * dev.multipaxos.testkit.history.Recorder}, say with a {@link dev.multipaxos.testkit.history.Specification} what one
- * copy on one thread would answer, and ask the {@link dev.multipaxos.testkit.history.LinearizabilityChecker}; or, where
- * the order of the log is known, the {@link dev.multipaxos.testkit.history.WitnessChecker}. See {@code
- * docs/guide/linearizability.md}.
+ * Checkers for linearizability and serializability. To check linearizability, record a {@link
+ * dev.multipaxos.testkit.history.History} with a {@link dev.multipaxos.testkit.history.Recorder}, describe the
+ * sequential behavior with a {@link dev.multipaxos.testkit.history.Specification}, and run the {@link
+ * dev.multipaxos.testkit.history.LinearizabilityChecker}. If the log order is known, use the {@link
+ * dev.multipaxos.testkit.history.WitnessChecker}. See {@code docs/guide/linearizability.md}.
  *
- * <p>Were transactions serializable? Write each down as a {@link dev.multipaxos.testkit.history.Transaction}, and ask
- * the {@link dev.multipaxos.testkit.history.TransactionChecker}. See {@code docs/guide/checking-transactions.md}.
+ * <p>To check serializability, record each attempt as a {@link dev.multipaxos.testkit.history.Transaction} and run the
+ * {@link dev.multipaxos.testkit.history.TransactionChecker}. See {@code docs/guide/checking-transactions.md}.
  */
 @NullMarked
 package dev.multipaxos.testkit.history;

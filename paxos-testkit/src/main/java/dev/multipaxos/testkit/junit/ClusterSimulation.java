@@ -13,8 +13,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The cluster of one seed, a parameter of a {@link ClusterTest}. Unless it is told otherwise, the seed draws one to five nodes,
- * and a few of all that may go wrong.
+ * The simulated cluster of one seed, passed as a parameter to a {@link ClusterTest}. By default, the seed selects one
+ * to five nodes and a few of the available faults.
  *
  * <p>Not thread-safe.
  */
@@ -22,7 +22,7 @@ public final class ClusterSimulation {
 
     private final long seed;
     private final long events;
-    private final @Nullable PrintStream replay; // where a replay is told; null: it is none
+    private final @Nullable PrintStream replay; // the output for a replay; null if this is not a replay
     private SimulationConfig config = SimulationConfig.DEFAULT;
     private boolean hasRun;
 
@@ -32,18 +32,18 @@ public final class ClusterSimulation {
         this.replay = replay;
     }
 
-    /** {@return what decides everything} */
+    /** {@return the seed that determines the run} */
     public long seed() {
         return seed;
     }
 
     /**
-     * Says how large clusters are.
+     * Sets the range of cluster sizes.
      *
-     * @param fewest the fewest nodes, at least 1
-     * @param most the most nodes, at most 9
+     * @param fewest the minimum number of nodes, at least 1
+     * @param most the maximum number of nodes, at most 9
      * @return this
-     * @throws IllegalArgumentException if there is no such cluster
+     * @throws IllegalArgumentException if the range is invalid
      */
     public ClusterSimulation nodes(int fewest, int most) {
         config = new SimulationConfig(fewest, most, config.faults());
@@ -51,9 +51,9 @@ public final class ClusterSimulation {
     }
 
     /**
-     * Says what may go wrong: a seed draws none to five of these.
+     * Sets the available faults. Each seed selects zero to five of them.
      *
-     * @param faults these and nothing else; if none are given, nothing goes wrong before the end
+     * @param faults the only faults allowed; if empty, no fault is injected before the end of the run
      * @return this
      */
     public ClusterSimulation faults(Fault... faults) {
@@ -62,9 +62,9 @@ public final class ClusterSimulation {
     }
 
     /**
-     * Says what does not go wrong.
+     * Excludes faults.
      *
-     * @param faults of those that might
+     * @param faults the faults to remove from those available
      * @return this
      */
     public ClusterSimulation without(Fault... faults) {
@@ -76,9 +76,9 @@ public final class ClusterSimulation {
     }
 
     /**
-     * Says everything at once, for instance what the message of a failure says: {@link SimulationConfig#parse}.
+     * Replaces the whole configuration, for instance with one from a failure message ({@link SimulationConfig#parse}).
      *
-     * @param config what a seed may draw
+     * @param config the options that a seed selects from
      * @return this
      */
     public ClusterSimulation config(SimulationConfig config) {
@@ -87,12 +87,12 @@ public final class ClusterSimulation {
     }
 
     /**
-     * Simulates.
+     * Runs the simulation.
      *
-     * @param workload what is replicated, and what clients ask for; a fresh one for each run, if it has a state of its own
-     * @return what it came to
-     * @throws Violation if something was false that must never be; the test shall let it pass, so that the report says how to
-     *     replay it
+     * @param workload the replicated state machine and the clients' requests; use a new one for each run if it is
+     *     stateful
+     * @return the result of the run
+     * @throws Violation if an invariant was violated; let it propagate, so that the report shows how to replay the run
      */
     public Result run(Workload<?, ?> workload) {
         hasRun = true;

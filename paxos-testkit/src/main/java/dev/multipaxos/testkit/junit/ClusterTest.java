@@ -9,7 +9,7 @@ import org.junit.jupiter.api.TestTemplate;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
- * A test that simulates clusters, once for each of many seeds.
+ * Marks a test that simulates a cluster once for each of many seeds.
  *
  * <pre>{@code
  * @ClusterTest(seeds = 50)
@@ -18,23 +18,24 @@ import org.junit.jupiter.api.extension.ExtendWith;
  * }
  * }</pre>
  *
- * <p>Every seed is a test of its own in the report, so that it says which of them fail and an IDE runs one again. The message of
- * a failure is one line: the seed, what was wrong, and how to replay it. When {@link #failuresMax} seeds have failed the rest is
- * not run: what breaks one seed breaks most of them.
+ * <p>Each seed is a separate test in the report, so you can see which seeds fail and rerun one from an IDE. A failure
+ * message is one line with the seed, the violation, and how to replay it. After {@link #failuresMax} seeds have failed,
+ * the rest are skipped, because a bug that breaks one seed usually breaks most.
  *
- * <p>These properties come before what is said here. They are parameters of JUnit's configuration, which is to say system
- * properties unless it is told otherwise:
+ * <p>The following properties override the annotation. They are JUnit configuration parameters, which by default are
+ * system properties:
  *
  * <table>
- * <caption>Properties</caption>
- * <tr><td>{@code multipaxos.simulation.seed}<td>runs this seed alone, and prints what it drew and, if it fails, its last events
- * <tr><td>{@code multipaxos.simulation.seeds}<td>how many seeds, from the first on
- * <tr><td>{@code multipaxos.simulation.first}<td>the first seed; {@code fresh} for one that was never tried
- * <tr><td>{@code multipaxos.simulation.events}<td>how many events each of them has
+ *   <caption>Properties</caption>
+ *   <tr><td>{@code multipaxos.simulation.seed}<td>runs only this seed, and prints its scenario and, if it fails, its
+ *   last events
+ *   <tr><td>{@code multipaxos.simulation.seeds}<td>the number of consecutive seeds
+ *   <tr><td>{@code multipaxos.simulation.first}<td>the first seed; {@code fresh} for a new random one
+ *   <tr><td>{@code multipaxos.simulation.events}<td>the number of events per seed
  * </table>
  *
- * <p>Seeds lead to other runs when this library, the workload or the numbers here change. A seed that has found a bug is no test
- * against its return; write one that does what the failure's message says.
+ * <p>A seed produces a different run when this library, the workload or these numbers change. A seed that found a bug
+ * is therefore not a regression test. Write a test that reproduces what the failure message describes.
  */
 @Documented
 @Target({ElementType.METHOD, ElementType.ANNOTATION_TYPE})
@@ -43,18 +44,22 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @ExtendWith(ClusterTestExtension.class)
 public @interface ClusterTest {
 
-    /** {@return how many seeds; a seed of 5,000 events takes some hundredths of a second} */
+    /** {@return the number of seeds; a seed of 5,000 events takes a few hundredths of a second} */
     int seeds() default 50;
 
-    /** {@return the first of them; the others follow} */
+    /** {@return the first seed; the others follow consecutively} */
     long first() default 1;
 
-    /** {@return how many events things may go wrong for, in each; then the cluster is healed, and must go on} */
+    /**
+     * {@return the number of events per seed with faults enabled; then the cluster is healed and must make progress}
+     */
     long events() default 5_000;
 
-    /** {@return the only seeds to run, replayed as by the property; none, as is the default, for those above} */
+    /**
+     * {@return the only seeds to run, replayed as with the property; if empty (the default), the range above is run}
+     */
     long[] seed() default {};
 
-    /** {@return after how many failures the remaining seeds are not run} */
+    /** {@return the number of failures after which the remaining seeds are skipped} */
     int failuresMax() default 3;
 }

@@ -15,10 +15,10 @@ import org.junit.jupiter.api.extension.TestTemplateInvocationContext;
 import org.junit.jupiter.api.extension.TestTemplateInvocationContextProvider;
 import org.junit.platform.commons.support.AnnotationSupport;
 
-/** Invokes a {@link ClusterTest} for each of its seeds. The annotation brings it; tests need not name it. */
+/** Invokes a {@link ClusterTest} for each of its seeds. The annotation registers it, so tests need not name it. */
 public final class ClusterTestExtension implements TestTemplateInvocationContextProvider {
 
-    /** For JUnit. */
+    /** Creates the extension. Called by JUnit. */
     public ClusterTestExtension() {}
 
     @Override
@@ -30,7 +30,7 @@ public final class ClusterTestExtension implements TestTemplateInvocationContext
         return AnnotationSupport.findAnnotation(context.getTestMethod(), ClusterTest.class);
     }
 
-    /** The next seed is asked for when the one before has run. */
+    /** Returns a lazy stream, from which the next seed is requested after the previous one has run. */
     @Override
     public Stream<TestTemplateInvocationContext> provideTestTemplateInvocationContexts(ExtensionContext context) {
         ClusterTestPlan plan =
@@ -41,7 +41,7 @@ public final class ClusterTestExtension implements TestTemplateInvocationContext
                 .map(seed -> new Invocation(plan, seed, failures));
     }
 
-    /** The test, with one seed. */
+    /** One invocation of the test, with one seed. */
     private static final class Invocation
             implements TestTemplateInvocationContext,
                     ParameterResolver,

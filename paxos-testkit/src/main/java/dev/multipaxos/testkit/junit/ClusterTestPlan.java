@@ -8,13 +8,12 @@ import java.util.function.Function;
 import java.util.stream.LongStream;
 
 /**
- * Which seeds a test runs, and how: what the annotation says, unless a property says something else.
+ * The seeds and settings of a test, taken from the annotation unless a property overrides it.
  *
- * @param seeds these
- * @param events of each
- * @param eventsAreAsked whether a replay must be told how many, the annotation saying something else
- * @param replays whether they have run before, and are wanted in every detail
- * @param failuresMax after how many failures the rest is not run
+ * @param events the number of events per seed
+ * @param eventsAreAsked whether a property set the number of events, so that a replay must set it too
+ * @param replays whether the seeds are being replayed with detailed output
+ * @param failuresMax the number of failures after which the remaining seeds are skipped
  */
 record ClusterTestPlan(List<Long> seeds, long events, boolean eventsAreAsked, boolean replays, int failuresMax) {
 
@@ -26,9 +25,9 @@ record ClusterTestPlan(List<Long> seeds, long events, boolean eventsAreAsked, bo
     static final String FRESH = "fresh";
 
     /**
-     * Makes a plan.
+     * Creates a plan.
      *
-     * @throws IllegalArgumentException naming all that is wrong
+     * @throws IllegalArgumentException naming every invalid setting
      */
     static ClusterTestPlan of(ClusterTest test, Function<String, Optional<String>> properties) {
         List<String> problems = new ArrayList<>();
@@ -70,7 +69,7 @@ record ClusterTestPlan(List<Long> seeds, long events, boolean eventsAreAsked, bo
         }
     }
 
-    /** {@return how to run one of its seeds again} */
+    /** {@return instructions for replaying a seed} */
     String replay(Class<?> type, String method, long seed) {
         String name = type.getName().substring(type.getPackageName().length()).replaceFirst("^\\.", "");
         return "-Dtest='" + name + "#" + method + "' -D" + SEED + "=" + seed

@@ -1,6 +1,6 @@
 /**
- * Simulated clusters in tests of JUnit 5: {@link dev.multipaxos.testkit.junit.ClusterTest}. Whoever uses it brings {@code
- * junit-jupiter}; without it, {@link dev.multipaxos.testkit.sim.Simulation} does the same.
+ * Simulated clusters in JUnit 5 tests: see {@link dev.multipaxos.testkit.junit.ClusterTest}. You must supply the {@code
+ * junit-jupiter} dependency. Without JUnit, use {@link dev.multipaxos.testkit.sim.Simulation} directly.
  */
 @NullMarked
 package dev.multipaxos.testkit.junit;
