@@ -11,8 +11,8 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads that may be of a certain age, and reads behind what somebody has seen, held against the true time and what any
- * node had executed by then. They find only the slot behind which they run; answers are for the other clients.
+ * Issues bounded-staleness and bookmark reads, and checks them against true time and the slots that any node had
+ * executed by then. These reads return only the slot after which they ran. The other clients check results.
  */
 final class AgedReads {
 
@@ -21,7 +21,7 @@ final class AgedReads {
     private final Simulation simulation;
     private final Witness witness;
     private final SplittableRandom random;
-    private final TreeMap<Long, Long> executed = new TreeMap<>(); // what somebody had executed, by the time
+    private final TreeMap<Long, Long> executed = new TreeMap<>(); // the highest slot executed on any node, by time
 
     AgedReads(Simulation simulation, Witness witness, SplittableRandom random) {
         this.simulation = simulation;
@@ -29,7 +29,7 @@ final class AgedReads {
         this.random = random;
     }
 
-    /** Has a node read. */
+    /** Issues a read at a node. */
     void read(SimulatedNode node, Duration deadline) {
         executed.put(simulation.now(), witness.executed());
         if (random.nextBoolean()) {

@@ -16,14 +16,14 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The workload's state machine in one life of a node, held to the contract of {@link StateMachine}. From time to time it is
- * replaced by one that was restored from its snapshot: what a snapshot forgets then makes a difference.
+ * The workload's state machine in one run of a node, checked against the contract of {@link StateMachine}. It is
+ * periodically replaced by an instance restored from its snapshot, which exposes any state that a snapshot omits.
  */
 final class CheckedMachine<C, R extends @Nullable Object> implements StateMachine<Bytes, Bytes>, StateMachineWrapper {
 
-    private static final int TRIALS = 32; // a snapshot after one slot in so many
-    private static final int SMALL_BYTES = 1_024; // states up to here are compared after every slot and query,
-    private static final int COMPARED = 16; // larger ones after one in so many
+    private static final int TRIALS = 32; // test a snapshot after one in this many slots
+    private static final int SMALL_BYTES = 1_024; // states up to this size are compared after every slot and query
+    private static final int COMPARED = 16; // larger states are compared one time in this many
 
     private final GuardedWorkload<C, R> workload;
     private final Precedents<C, R> precedents;
@@ -32,21 +32,21 @@ final class CheckedMachine<C, R extends @Nullable Object> implements StateMachin
     private final int life;
 
     private StateMachine<C, R> inner;
-    private final @Nullable CheckedStore store; // null if it has none of its own
-    private @Nullable StateMachine<C, R> copy; // of one that has: what went on beside it in the last trial
-    private long openedAt; // the slot that its store held; 0: none, or it has no store
-    private @Nullable SnapshotTrial<C, R> trial; // under way
-    private long restoredAt; // the slot of the snapshot that the state comes from; 0: none
+    private final @Nullable CheckedStore store; // null if the state machine is not durable
+    private @Nullable StateMachine<C, R> copy; // if durable: the copy that ran in the last snapshot test
+    private long openedAt; // the slot in its store at open; 0 if none or not durable
+    private @Nullable SnapshotTrial<C, R> trial; // the snapshot test in progress
+    private long restoredAt; // the slot of the snapshot that the state was restored from, or 0
     private long slot;
-    private boolean changed; // in the slot that is executed
-    private int index; // of its next command
-    private Context last = new SnapshotTrial.Place(0, Instant.EPOCH, 0, 0); // where something happened last
+    private boolean changed; // whether the current slot changed the state
+    private int index; // the index of the next command in the slot
+    private Context last = new SnapshotTrial.Place(0, Instant.EPOCH, 0, 0); // the context of the last change
 
     private long comparedAt; // the slot after which the state was last compared
-    private int stateBytes; // its size then
-    private final List<C> since = new ArrayList<>(); // executed since then
+    private int stateBytes; // the size of the state at that comparison
+    private final List<C> since = new ArrayList<>(); // the commands executed since that comparison
 
-    /** Begins a life; {@code files} is what outlives it, or null where it has to do without. */
+    /** Starts a run of a node. {@code files} holds the data that outlives the run, or is null if there is none. */
     CheckedMachine(
             GuardedWorkload<C, R> workload,
             Precedents<C, R> precedents,
@@ -65,7 +65,7 @@ final class CheckedMachine<C, R extends @Nullable Object> implements StateMachin
                 : null;
     }
 
-    /** {@return whose it is, for people} */
+    /** {@return a description of the owning node, for messages} */
     private String who() {
         return "node " + node + (life == 1 ? "" : " in its life " + life)
                 + (restoredAt == 0 ? "" : " (restored from its snapshot of slot " + restoredAt + ")")
@@ -129,7 +129,7 @@ final class CheckedMachine<C, R extends @Nullable Object> implements StateMachin
         return workload.digest(inner, at, this::who);
     }
 
-    /** A slot is executed. */
+    /** Called after a slot has been executed. */
     void end(long executed) {
         slot = executed;
         index = 0;
@@ -153,7 +153,9 @@ final class CheckedMachine<C, R extends @Nullable Object> implements StateMachin
         }
     }
 
-    /** One that has no store goes on as the one that was restored last; else that would be another store. */
+    /**
+     * Ends a snapshot test. Only a non-durable state machine is replaced by the restored one, which has another store.
+     */
     private void finish(SnapshotTrial<C, R> over) {
         if (store == null && !(inner instanceof Detached)) {
             inner = over.finish(inner);
@@ -164,7 +166,7 @@ final class CheckedMachine<C, R extends @Nullable Object> implements StateMachin
         }
     }
 
-    /** Compares the whole state with those of the others after this slot, if that can be done. */
+    /** Compares the whole state with that of the other replicas after this slot, if snapshots are canonical. */
     void compareState() {
         if (workload.isCanonical()) {
             Bytes state = workload.state(inner, this::who);
@@ -202,7 +204,7 @@ final class CheckedMachine<C, R extends @Nullable Object> implements StateMachin
         throw new UnsupportedOperationException("of which slot?");
     }
 
-    /** Goes on from a snapshot of the slot. */
+    /** Restores the state from a snapshot of the given slot. */
     void restore(long snapshotSlot, InputStream in) throws IOException {
         Bytes snapshot = Bytes.wrap(in.readAllBytes());
         becomes(snapshotSlot);
@@ -225,15 +227,15 @@ final class CheckedMachine<C, R extends @Nullable Object> implements StateMachin
         }
     }
 
-    // ---- a store of its own
+    // ---- durable state machines
 
-    /** {@return what its store has to be told; null if it has none} */
+    /** {@return the checked store, or null if the state machine is not durable} */
     @Nullable
     CheckedStore store() {
         return store;
     }
 
-    /** Goes on from what its store holds. */
+    /** Opens the store and resumes from its content. */
     long open(CheckedStore own, Consumer<DurableStateMachine.Entry> entries) {
         long opened = own.open(entries);
         becomes(Math.max(0, opened));
@@ -242,7 +244,7 @@ final class CheckedMachine<C, R extends @Nullable Object> implements StateMachin
         return opened;
     }
 
-    /** Goes on from a snapshot of the slot, which takes the place of what its store held. */
+    /** Installs a snapshot of the given slot, which replaces the content of the store. */
     void install(CheckedStore own, long snapshotSlot, List<DurableStateMachine.Entry> entries, InputStream in) {
         own.install(snapshotSlot, entries, in);
         becomes(snapshotSlot);
@@ -259,7 +261,7 @@ final class CheckedMachine<C, R extends @Nullable Object> implements StateMachin
         }
     }
 
-    /** Its process has ended. */
+    /** Called when the node's process has ended. */
     void end(boolean inGoodOrder, boolean powerLost) {
         forgetTrial();
         workload.leave(copy);

@@ -10,10 +10,10 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** One life of a workload's state machine that has a store of its own, held to {@link DurableStateMachine}. */
+/** One run of a workload's durable state machine, checked against the contract of {@link DurableStateMachine}. */
 final class CheckedStore {
 
-    private static final int REMEMBERED = 16; // one slot in so many is one that a power loss may come back to
+    private static final int REMEMBERED = 16; // a power loss can roll back to one in this many slots
 
     private final GuardedWorkload<?, ?> workload;
     private final DurableStateMachine<?, ?> machine;
@@ -65,21 +65,21 @@ final class CheckedStore {
         durableSlot();
     }
 
-    /** Between two slots: to this moment a power loss may come back. */
+    /** Called between slots. Occasionally saves the store as a state that a power loss can roll back to. */
     void remember() {
         if (random.nextInt(REMEMBERED) == 0) {
             store.remember();
         }
     }
 
-    /** {@return the last slot that a crash cannot take back any more} */
+    /** {@return the last slot that is guaranteed to survive a crash} */
     long durableSlot() {
         long slot = workload.guard(() -> "store: `durableSlot` of " + who.get(), machine::durableSlot);
         check(store.facts().saysDurable(slot));
         return slot;
     }
 
-    /** Replaces everything. */
+    /** Replaces the whole content of the store with a snapshot. */
     void install(long slot, List<Entry> all, InputStream in) {
         store.facts().installs(slot, all);
         workload.guard(() -> "store: `install(" + slot + ", …)` of " + who.get(), () -> {
@@ -93,19 +93,19 @@ final class CheckedStore {
                                 + machine.durableSlot() + ": it must be durable by then");
     }
 
-    /** The power fails while the state machine is at work. */
+    /** Simulates a power loss while the state machine is running. */
     void stopAtOnce() {
         store.end(true, random);
     }
 
-    /** The process has ended, in the middle of something or between two slots. */
+    /** Called when the process has crashed, either during an operation or between two slots. */
     void end(boolean powerLost) {
         store.end(powerLost, random);
         close();
         store.isLeft();
     }
 
-    /** The process has ended in good order. */
+    /** Called when the process has shut down cleanly. */
     void stop() {
         close();
         store.end(false, random);
@@ -119,12 +119,12 @@ final class CheckedStore {
         });
     }
 
-    /** {@return whether all of the store can be lost, as far as the state machine is concerned} */
+    /** {@return whether the state machine tolerates losing the entire store} */
     boolean mayBeLost() {
         return store.facts().mayBeLost();
     }
 
-    /** After its end: all of it is gone. */
+    /** Simulates the loss of the entire store after the process has ended. */
     void lose() {
         store.lose();
     }

@@ -2,7 +2,7 @@ package dev.multipaxos.testkit.sim;
 
 import java.util.function.Supplier;
 
-/** The word for what must hold. */
+/** Asserts invariants. */
 final class Checks {
 
     private Checks() {}

@@ -11,12 +11,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Everybody who wants something of the cluster: applications at the members, and clients that are none. */
+/** Generates the cluster's requests, both from applications on the members and from remote clients. */
 final class Clients {
 
-    private static final int QUERIES = 4; // one call in so many
-    private static final long GRACE_MICROS = 100_000; // deadlines are looked at now and then
-    private static final int FIRST_REMOTE = 101; // names of clients below are those of members
+    private static final int QUERIES = 4; // one in this many calls is a query
+    private static final long GRACE_MICROS = 100_000; // deadlines are only checked periodically
+    private static final int FIRST_REMOTE = 101; // lower client ids belong to members
 
     private final Simulation simulation;
     private final Swarm swarm;
@@ -28,7 +28,7 @@ final class Clients {
     private final long mostAsked;
     private long asked;
 
-    /** A call at a member; it must have ended by {@code dueMicros}, unless the member stands still then. */
+    /** A pending call at a member. It must complete by {@code dueMicros}, unless the member is paused then. */
     record Open(SimulatedNode node, int life, long id, long dueMicros, CompletableFuture<@Nullable Void> ended) {}
 
     Clients(Simulation simulation, Swarm swarm, SplittableRandom random, Witness witness, long mostAsked) {
@@ -63,7 +63,7 @@ final class Clients {
         if (!simulation.isCalm()) {
             planCall();
             if (random.nextInt(32) == 0) {
-                mustBeInTime(); // every time would be too often
+                mustBeInTime(); // checking on every call would be too often
             }
             SimulatedNode node =
                     simulation.nodes().get(random.nextInt(simulation.nodes().size()));
@@ -77,7 +77,7 @@ final class Clients {
         }
     }
 
-    /** A call ends by its deadline, whatever happens; what stood still has a moment to notice it. */
+    /** Checks that every call completes by its deadline. A node that was paused gets a grace period. */
     private void mustBeInTime() {
         for (Open call : open()) {
             Checks.check(
@@ -87,12 +87,12 @@ final class Clients {
         }
     }
 
-    /** {@return whether somebody who wants something may ask for it: clients fall silent after so many calls} */
+    /** {@return whether another call is allowed, because clients stop after a maximum number of calls} */
     boolean mayAsk() {
         return asked++ < mostAsked;
     }
 
-    /** {@return how many calls somebody wanted to make} */
+    /** {@return the number of attempted calls} */
     long asked() {
         return asked;
     }
@@ -108,7 +108,7 @@ final class Clients {
         }
     }
 
-    /** Has a member's application ask a query, if there is any, and do something when it is answered. */
+    /** Issues a query at a member, if the workload has one, and runs the callback on success. */
     void read(SimulatedNode node, Duration deadline, Runnable answered) {
         Load.Call query = simulation.load().query(node.id());
         if (query == null) {
@@ -133,7 +133,7 @@ final class Clients {
                 answered);
     }
 
-    /** Has a member's application ask for a command, and do something when it is answered. */
+    /** Proposes a command at a member and runs the callback on success. */
     void propose(SimulatedNode node, Duration deadline, Runnable answered) {
         Load.Call call = simulation.load().command(node.id());
         witness.asked(call.id(), call.command());
@@ -146,14 +146,14 @@ final class Clients {
         });
     }
 
-    /** The answer comes on its own; of a call that was made in a life that is over it never does. */
+    /** Makes a call that completes asynchronously. It never completes if the node's run ends first. */
     private void await(
             SimulatedNode node,
             long id,
             Duration deadline,
             Supplier<CompletableFuture<Bytes>> call,
             Runnable answered) {
-        int life = node.life(); // the call itself may be the end of it
+        int life = node.life(); // the call itself may crash the node
         CompletableFuture<@Nullable Void> ended = call.get().handle((bytes, failure) -> {
             try {
                 ended(node, id, bytes, failure);
@@ -165,7 +165,8 @@ final class Clients {
             }
             return null;
         });
-        long dueMicros = simulation.now() + 2 * deadline.toNanos() / 1_000 + GRACE_MICROS; // its clock may be slow
+        // the node's clock may be slow
+        long dueMicros = simulation.now() + 2 * deadline.toNanos() / 1_000 + GRACE_MICROS;
         calls.add(new Open(node, life, id, dueMicros, ended));
     }
 
@@ -173,7 +174,7 @@ final class Clients {
         Observer observer = simulation.observer();
         if (failure instanceof PaxosException.Overloaded) {
             observer.hit(Situation.OVERLOADED);
-        } else { // the others may be too many for a trace
+        } else { // overload rejections may be too numerous to trace
             observer.at(
                     node.id(),
                     Step.Kind.CALL,
@@ -189,17 +190,17 @@ final class Clients {
         simulation.load().ended(id, answer, failure);
     }
 
-    /** Those that are no members go for good. */
+    /** Permanently disconnects the remote clients. */
     void disconnect() {
         remote.forEach(RemoteClient::disconnect);
     }
 
-    /** {@return whether each client that is no member got answers of the healed cluster} */
+    /** {@return whether every remote client has received responses from the healed cluster} */
     boolean areServed() {
         return remote.stream().allMatch(RemoteClient::isServed);
     }
 
-    /** {@return those calls at members that are up which have not ended} */
+    /** {@return the pending calls at running members} */
     List<Open> open() {
         calls.removeIf(call -> call.node.life() != call.life || call.ended.isDone());
         return calls;

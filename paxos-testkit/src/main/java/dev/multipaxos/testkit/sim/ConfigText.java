@@ -12,7 +12,7 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 
-/** The readable form of a {@link SimulationConfig}. It holds no character that a shell takes for itself. */
+/** The text form of a {@link SimulationConfig}. It contains no shell metacharacters. */
 final class ConfigText {
 
     private static final String POSSIBLE = "possible are nodes=3 or nodes=3..5 (1 to " + SimulationConfig.SIZE_MAX

@@ -4,14 +4,14 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 
-/** How often each fault struck and each situation was reached. Not thread-safe. */
-@SuppressWarnings("EnumOrdinal") // one counter each, added to after every event; they never leave the process
+/** Counts how often each fault was injected and each situation was reached. Not thread-safe. */
+@SuppressWarnings("EnumOrdinal") // ordinals index counters that are updated per event and never leave the process
 public final class Coverage {
 
     private final long[] faults = new long[Fault.values().length];
     private final long[] situations = new long[Situation.values().length];
 
-    /** Nothing is hit yet. */
+    /** Creates a coverage with all counts at zero. */
     public Coverage() {}
 
     void hit(Fault fault) {
@@ -25,7 +25,7 @@ public final class Coverage {
     /**
      * Adds the counts of another run.
      *
-     * @param other what was reached there
+     * @param other the coverage of the other run
      */
     public void add(Coverage other) {
         for (int i = 0; i < faults.length; i++) {
@@ -37,26 +37,26 @@ public final class Coverage {
     }
 
     /**
-     * Looks at a fault.
+     * Returns the count of a fault.
      *
-     * @param fault which
-     * @return how often it struck
+     * @param fault the fault
+     * @return the number of times it was injected
      */
     public long count(Fault fault) {
         return faults[fault.ordinal()];
     }
 
     /**
-     * Looks at a situation.
+     * Returns the count of a situation.
      *
-     * @param situation which
-     * @return how often it was reached
+     * @param situation the situation
+     * @return the number of times it was reached
      */
     public long count(Situation situation) {
         return situations[situation.ordinal()];
     }
 
-    /** {@return how many points there are that the default configuration can reach} */
+    /** {@return the number of coverage points that the default configuration can reach} */
     public static int points() {
         return SimulationConfig.DEFAULT.faults().size() + Situation.values().length;
     }

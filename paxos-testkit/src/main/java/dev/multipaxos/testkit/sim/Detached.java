@@ -17,21 +17,21 @@ import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A state machine with a store of its own that belongs to no node, and is run as one without: snapshots are tried out
- * in it. Whenever it gets one, its process ends before, and often in the middle, too.
+ * A durable state machine that belongs to no node and is driven like a non-durable one, for testing snapshots. Its
+ * process is restarted before each snapshot install, and often also during the install.
  */
 final class Detached<C, R extends @Nullable Object> implements StateMachine<C, R>, StateMachineWrapper {
 
     private static final String WHO = "a copy that belongs to no node";
-    private static final int READS_MAX = 8; // of a snapshot, until the process ends
+    private static final int READS_MAX = 8; // bounds the reads of a snapshot before the injected crash
 
     private final GuardedWorkload<C, R> workload;
     private final Store files;
     private DurableStateMachine<C, R> machine;
     private CheckedStore store;
     private int lives = 1;
-    private long slot; // the last that was begun
-    private boolean isUnderWay; // it has not ended yet
+    private long slot; // the last slot that was started
+    private boolean isUnderWay; // whether that slot is still in progress
 
     Detached(GuardedWorkload<C, R> workload, Store files, DurableStateMachine<C, R> machine) {
         this.workload = workload;
@@ -54,7 +54,7 @@ final class Detached<C, R extends @Nullable Object> implements StateMachine<C, R
         return machine;
     }
 
-    // ---- slots: each ends, also those in which nothing happened
+    // ---- slots: every slot is ended, including empty ones
 
     private void begin(long next) {
         while (slot < next) {
@@ -114,7 +114,7 @@ final class Detached<C, R extends @Nullable Object> implements StateMachine<C, R
 
     // ---- snapshots
 
-    /** Goes on from a snapshot of a later slot. */
+    /** Installs a snapshot of a later slot. */
     void install(long snapshotSlot, Bytes snapshot) {
         end();
         startAgain();
@@ -165,7 +165,9 @@ final class Detached<C, R extends @Nullable Object> implements StateMachine<C, R
         };
     }
 
-    /** Its process ends behind the last command, and before the slot does. {@return the slot that its store holds} */
+    /**
+     * Crashes after the last command but before the end of the slot, and returns the slot that the store then holds.
+     */
     long endWithinSlot() {
         isUnderWay = false;
         startAgain();
@@ -188,7 +190,7 @@ final class Detached<C, R extends @Nullable Object> implements StateMachine<C, R
         throw new UnsupportedOperationException("of which slot?");
     }
 
-    /** Nobody needs it any more. */
+    /** Closes the state machine and deletes its files. */
     void close() {
         store.end(false);
         files.delete();

@@ -9,9 +9,9 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A space–time diagram of the last steps of a run: nodes are lines, time runs down, messages are arrows from where they leave to
- * where they arrive. Rows are events, not time: dense moments stay legible. A heartbeat that says what the last one said, its
- * answer, and what is lost over and over, are only counted.
+ * A space–time diagram of the last steps of a run. Nodes are vertical lines, time runs downward, and messages are
+ * arrows from sender to receiver. Rows are events rather than time intervals, so that busy periods stay legible.
+ * Repeated identical heartbeats, their responses, and repeatedly lost messages are only counted.
  */
 final class Diagram {
 
@@ -25,7 +25,7 @@ final class Diagram {
     private static final double THIN_ROW = 14;
     private static final double HEAD = 58;
     private static final int LABEL_CHARS_MAX = 64;
-    private static final int QUIET_MIN = 5; // fewer wait for the next ones
+    private static final int QUIET_MIN = 5; // smaller counts of hidden messages are carried over
 
     private static final String STYLE = """
             text { font: 10.5px 'DejaVu Sans', Verdana, sans-serif; fill: #1f2328; paint-order: stroke; stroke: #fff; stroke-width: 3px; stroke-linejoin: round }
@@ -43,7 +43,7 @@ final class Diagram {
             .lost { stroke: #b3261e; stroke-width: 1.8; fill: none } .stub { stroke: #b3261e; stroke-dasharray: 3 2 } .open { stroke: #afb8c1; stroke-width: 1 }
             """;
 
-    /** Where a message left. */
+    /** The point at which a message was sent. */
     private record Origin(Step.Sent sent, double y) {}
 
     private final Trace trace;
@@ -51,8 +51,8 @@ final class Diagram {
     private final String title;
     private final @Nullable Violation violation;
     private final Set<Long> quietFlights = new HashSet<>();
-    private final Map<Long, Origin> origins = new HashMap<>(); // by flight
-    private final Set<Long> landed = new HashSet<>(); // flights that have arrived or are lost
+    private final Map<Long, Origin> origins = new HashMap<>(); // by transmission id
+    private final Set<Long> landed = new HashSet<>(); // transmissions that arrived or were lost
     private final double column;
     private final double width;
     private final Lifeline[] lines;
@@ -61,8 +61,8 @@ final class Diagram {
     private final Svg arrows = new Svg();
 
     private double y = HEAD;
-    private long event = -1; // that of the row
-    private boolean rowIsFresh; // nothing is written in it yet
+    private long event = -1; // the event of the current row
+    private boolean rowIsFresh; // whether the current row is still empty
     private int quiet; // steps not shown since the last row
 
     private Diagram(Trace trace, String title, @Nullable Violation violation) {
@@ -79,10 +79,9 @@ final class Diagram {
     /**
      * Draws the end of a run.
      *
-     * @param trace its last steps
-     * @param title what it is
-     * @param violation how it ended; null if it ended well
-     * @param rowsMax about how many rows
+     * @param trace the last steps of the run
+     * @param violation the violation that ended the run, or null if it passed
+     * @param rowsMax the approximate maximum number of rows
      * @return an SVG document
      */
     static String draw(Trace trace, String title, @Nullable Violation violation, int rowsMax) {
@@ -110,10 +109,11 @@ final class Diagram {
         return LEFT + column * (node - 0.5);
     }
 
-    // ---- what is shown ----
+    // ---- selecting steps ----
 
     /**
-     * A message is quiet if it says what the last one of its kind on its way said, and is a heartbeat, the answer to one, a Holds, or lost.
+     * Finds the messages to hide: those that equal the previous message of their type on the same link, and are a
+     * heartbeat, a heartbeat response, a Holds, or lost.
      */
     private void findQuiet() {
         Map<List<Object>, Message> last = new HashMap<>();
@@ -150,14 +150,14 @@ final class Diagram {
         while (first > 0
                 && first < steps.size()
                 && steps.get(first - 1).event() == steps.get(first).event()) {
-            first++; // begin with a whole event
+            first++; // start at an event boundary
         }
         return first;
     }
 
     // ---- rows ----
 
-    /** Begins a row for a step, unless its event has one in which nothing is written. */
+    /** Starts a row for a step, unless its event already has an empty row. */
     private void row(Step step) {
         if (step.event() == event && rowIsFresh) {
             return;
@@ -227,7 +227,7 @@ final class Diagram {
                 row(at);
                 line.forced(y);
                 front.dot("forced", x, y, 4);
-                return; // what the disk has let go leaves from this row
+                return; // messages that waited for the fsync are sent from this row
             }
             default -> row(at);
         }
@@ -283,7 +283,7 @@ final class Diagram {
         label(kind, to, side, (arrived.again() ? "again: " : "") + MessageText.brief(arrived.message()));
     }
 
-    /** Under the end of the arrow, on the side from which it comes. */
+    /** Writes a label below the arrowhead, on the sender's side. */
     private void label(String kind, double x, double side, String words) {
         front.text(kind, side < 0 ? "end" : "start", x + side * 10, y + 9, cut(words));
     }
@@ -333,7 +333,7 @@ final class Diagram {
         return page.with(behind).with(arrows).with(front).document(width, bottom + 48, STYLE);
     }
 
-    /** In as many rows as it takes. */
+    /** Writes the violation, wrapped over as many rows as needed. */
     private void sayViolation(String what) {
         y += ROW / 2;
         int room = (int) (width / CHAR) - 4;
@@ -344,7 +344,7 @@ final class Diagram {
         }
     }
 
-    /** Sent, and neither arrived nor lost when the picture ends. */
+    /** Draws a message that is still in flight at the end of the diagram. */
     private void onItsWay(Origin origin) {
         double from = x(origin.sent().from());
         double side = Math.signum(x(origin.sent().to()) - from);

@@ -4,10 +4,10 @@ import dev.multipaxos.spi.StorageException;
 import java.io.UncheckedIOException;
 import org.jspecify.annotations.Nullable;
 
-/** What a node does with its disk, and what becomes of the node if that fails. */
+/** Runs a node's disk operations and handles their failures. */
 final class DiskWork {
 
-    /** Something that uses the disk. */
+    /** An operation that uses the disk. */
     interface Work {
         void run() throws StorageException;
     }
@@ -15,7 +15,7 @@ final class DiskWork {
     private final Simulation simulation;
     private final SimulatedNode node;
     private final SimulatedDisk disk;
-    private @Nullable Runnable atNextVote; // the disk is going to be damaged
+    private @Nullable Runnable atNextVote; // a scheduled corruption of the disk
 
     DiskWork(Simulation simulation, SimulatedNode node, SimulatedDisk disk) {
         this.simulation = simulation;
@@ -23,7 +23,7 @@ final class DiskWork {
         this.disk = disk;
     }
 
-    /** {@return whether it went well; if not, the node is down} */
+    /** Runs an operation and returns whether it succeeded. If not, the node is down. */
     boolean onDisk(Work work) {
         try {
             work.run();
@@ -34,16 +34,16 @@ final class DiskWork {
         } catch (LifeEnded e) {
             fails(e, Situation.STOPPED_BY_DISK, "the power does not fail at node " + node.id());
             return false;
-        } catch (UncheckedIOException e) { // the state machine is set to what the disk does not keep
+        } catch (UncheckedIOException e) { // the state machine is being restored from data that the disk fails to keep
             fails(e, Situation.STOPPED_BY_DISK, "the storage of node " + node.id() + " fails by itself");
             return false;
         }
     }
 
     /**
-     * Does what the node can do without: if it could not, because the disk failed, the node goes on.
+     * Runs a non-essential operation, which may fail with a disk error without stopping the node.
      *
-     * @return whether it went on
+     * @return whether the node is still running
      */
     boolean besideLog(Work work) {
         return endures(work, () -> node.observer().hit(Situation.SNAPSHOT_FAILED));
@@ -59,12 +59,12 @@ final class DiskWork {
         return up;
     }
 
-    /** Looks for damage; what cannot be read is left to the next round. */
+    /** Runs a scrub step. Unreadable data is left for the next round. */
     boolean scrub(Work step) {
         return endures(step, () -> node.note(Step.Kind.NOTE, () -> "cannot read what it scrubs"));
     }
 
-    /** A node whose disk failed comes back; one whose disk is damaged must be replaced. Nothing else may stop it. */
+    /** A node restarts after an I/O failure and must be replaced after corruption. Any other failure is a violation. */
     void fails(Throwable e, Situation situation, String otherwise) {
         boolean lost = disk.isFound(e);
         node.isLost(lost);
@@ -80,17 +80,17 @@ final class DiskWork {
         }
     }
 
-    /** Damages the disk when the node has a vote to write. */
+    /** Schedules a corruption of the disk for when the node next writes a vote. */
     void atNextVote(Runnable damage) {
         atNextVote = damage;
     }
 
-    /** {@return whether the disk is going to be damaged} */
+    /** {@return whether a corruption is scheduled} */
     boolean awaitsDamage() {
         return atNextVote != null;
     }
 
-    /** The node has a vote to write. */
+    /** Called when the node has a vote to write. */
     void votes() {
         Runnable event = atNextVote;
         atNextVote = null;

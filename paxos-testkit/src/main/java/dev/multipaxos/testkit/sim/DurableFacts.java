@@ -14,31 +14,34 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** What must be on one node's disk, over all its lives: what was appended, how much of it was forced, and what that says. */
+/**
+ * A model of what one node's disk must contain across all its runs: the appended records, how many of them were synced,
+ * and the state that they imply.
+ */
 final class DurableFacts {
 
     private final int node;
     private final List<JournalMatch.Appended> appended = new ArrayList<>(); // oldest first
-    private int durable; // of them, those that were forced
-    private int first; // of them, what was found first at the last start; what is before was obsolete
+    private int durable; // the number of those records that were synced
+    private int first; // the first record found at the last start; earlier ones were obsolete
     private long position;
     private final TreeMap<Long, Integer> durableAt =
-            new TreeMap<>(); // how many were durable, by the journal's position
-    private int lost; // at the last start: appended, and not found
-    private int keptUnforced; // at the last start: found, and never forced
-    private boolean damageTold; // at the last start
-    private int lives; // how often a start read the disk
+            new TreeMap<>(); // The number of durable records, by journal position.
+    private int lost; // records appended but not found at the last start
+    private int keptUnforced; // unsynced records found at the last start
+    private boolean damageTold; // whether the last start reported corruption
+    private int lives; // the number of starts that read the disk
 
     private Ballot promised = Ballot.ZERO;
     private long chosenUpTo;
     private final SnapshotFacts snapshots;
-    private long installed; // the highest slot up to which the journal says that a snapshot is
-    private long trimmedUpTo; // for good
-    private long trimsUpTo; // or a little further
-    private int restated; // so many records were said again as far as they touch no slot
+    private long installed; // the highest snapshot slot that the journal records as installed
+    private long trimmedUpTo; // the durable trim point
+    private long trimsUpTo; // the requested trim point, which may be higher
+    private int restated; // among this many first records, those that touch no slot were rewritten
     private final Map<Integer, Pinned> pinned =
-            new TreeMap<>(); // of other nodes, the last life that the journal tells of
-    private final BitSet valued = new BitSet(); // by slot: the journal has a value, or had one in this life
+            new TreeMap<>(); // The latest run of each peer that the journal records.
+    private final BitSet valued = new BitSet(); // by slot: the journal has a value, or had one in this run
     private final List<Ballot> votes = new ArrayList<>(); // the last one for each slot, from slot 1 on
 
     DurableFacts(int node) {
@@ -82,8 +85,9 @@ final class DurableFacts {
     }
 
     /**
-     * It is about to be said that a snapshot up to this slot is installed: that is on the disk now, or was when it was said first.
-     * It may be damaged before what is said is durable: that is found all the same if the force was on its way when the power failed.
+     * Called before the node records that a snapshot up to this slot is installed. The snapshot must be on disk now, or
+     * have been when this was first recorded. It may be corrupted before the record is durable, and the record can
+     * still be recovered if its fsync was in flight when the power failed.
      */
     void saysInstalled(long slot) {
         check(
@@ -100,7 +104,7 @@ final class DurableFacts {
         return fresh;
     }
 
-    /** What a start finds holds everything that was forced, but for what was trimmed and what is said to be damaged. */
+    /** Checks that recovery found every synced record, except those that were trimmed or reported as corrupt. */
     void recovered(List<JournalMatch.Found> found) {
         lives++;
         JournalMatch match = new JournalMatch(appended, this::isObsolete, found);
@@ -119,7 +123,7 @@ final class DurableFacts {
         damageTold = found.stream().anyMatch(JournalMatch.Gap.class::isInstance);
     }
 
-    /** {@return whether the last start was told that records are lost} */
+    /** {@return whether the last start reported lost records} */
     boolean wasToldOfDamage() {
         return damageTold;
     }
@@ -147,28 +151,28 @@ final class DurableFacts {
         }
     }
 
-    /** {@return the last life of another node that the journal tells of; null if of none} */
+    /** {@return the latest run of a peer that the journal records, or null} */
     @Nullable
     Pinned pinned(int other) {
         return pinned.get(other);
     }
 
-    /** {@return the number of that life; 0 if there is none} */
+    /** {@return the boot count of that run, or 0 if there is none} */
     long knownLife(int other) {
         Pinned known = pinned(other);
         return known == null ? 0 : known.bootCount();
     }
 
-    /** The logical end of the journal never falls. */
+    /** Records the logical end of the journal, which must never decrease. */
     void position(long now) {
         check(now >= position, () -> "the journal of node " + node + " ends at " + now + ", before " + position);
         position = now;
         durableAt.put(now, durable);
     }
 
-    // ---- what may go ----
+    // ---- trimming ----
 
-    /** The journal says for good that a snapshot up to this slot is installed. */
+    /** Notes that the journal durably records an installed snapshot up to this slot. */
     void installed(long slot) {
         installed = Math.max(installed, slot);
         chosenUpTo(slot);
@@ -178,7 +182,7 @@ final class DurableFacts {
         return snapshots;
     }
 
-    /** Everything up to this slot may go, and what touches no slot and lies below this position. */
+    /** Notes that records up to this slot may be removed, as may those below this position that touch no slot. */
     void trims(long upTo, long restatedFrom) {
         check(
                 snapshots.covers(upTo),
@@ -189,12 +193,12 @@ final class DurableFacts {
         restated = Math.max(restated, at == null ? 0 : at.getValue());
     }
 
-    /** The storage knows it for good. */
+    /** Notes that the trim point is durable. */
     void trimmed(long upTo) {
         trimmedUpTo = Math.max(trimmedUpTo, upTo);
     }
 
-    /** What the storage says after a start. */
+    /** Checks the trim point that the storage reports after a start. */
     void saysTrimmed(long upTo) {
         check(
                 trimmedUpTo <= upTo && upTo <= trimsUpTo,
@@ -203,12 +207,12 @@ final class DurableFacts {
         trimmedUpTo = upTo;
     }
 
-    /** {@return up to where the journal is trimmed} */
+    /** {@return the slot up to which the journal is trimmed} */
     long trimmedUpTo() {
         return trimmedUpTo;
     }
 
-    /** {@return whether the last start found that something in front was gone} */
+    /** {@return whether the last start found the beginning of the journal trimmed} */
     boolean wasTrimmed() {
         return first > 0;
     }
@@ -223,7 +227,7 @@ final class DurableFacts {
         return lives;
     }
 
-    // ---- what it says ----
+    // ---- the state that the records imply ----
 
     void promise(Ballot ballot) {
         check(
@@ -243,7 +247,7 @@ final class DurableFacts {
         chosenUpTo = Math.max(chosenUpTo, slot);
     }
 
-    /** Checks what a start has found against what was durable before, and notes what it has met. */
+    /** Checks the recovered state against what was durable before, and records coverage. */
     void mustBeFound(SimulatedNode node, Observer observer) {
         check(
                 node.replica().chosenUpTo() >= trimmedUpTo(),

@@ -3,15 +3,13 @@ package dev.multipaxos.testkit.sim;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Something that is going to happen.
+ * A scheduled event.
  *
- * @param time when, in microseconds
- * @param sequence tells those of one time apart
- * @param kind what it is
- * @param node whom it happens to; null for what happens to the world
- * @param life the node's life that it belongs to; 0 if any will do
- * @param detail one number that the trace takes in
- * @param action what happens
+ * @param time the time in microseconds
+ * @param sequence the tie-breaker for events at the same time
+ * @param node the affected node, or null for a global event
+ * @param life the run of the node that the event belongs to, or 0 for any
+ * @param detail a number that is included in the trace
  */
 record Event(long time, long sequence, Kind kind, @Nullable SimulatedNode node, int life, long detail, Runnable action)
         implements Comparable<Event> {

@@ -9,8 +9,9 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs seed after seed, each in one thread, until enough ran clean or one did not. Which one it ends with does not depend on
- * the number of threads: seeds are handed out in order, and the first that fails is the one with the lowest place.
+ * Runs consecutive seeds, each on one thread, until enough have passed or one fails. The reported failure does not
+ * depend on the number of threads, because seeds are assigned in order and the failing seed with the lowest index is
+ * reported.
  */
 final class Exploration {
 
@@ -19,21 +20,21 @@ final class Exploration {
     private final Function<Reproduction, Simulation> simulations;
     private final long first;
     private final long seeds;
-    private final long nanos; // negative: no end
+    private final long nanos; // the time limit; negative for none
     private final SimulationConfig config;
     private final long events;
     private final PrintStream out;
 
     private final long begun = System.nanoTime();
     private final Coverage coverage = new Coverage();
-    private long handedOut; // this and what follows: guarded by this
+    private long handedOut; // guarded by this, as are the fields below
     private long done;
     private long happened;
     private long choices;
     private long elections;
     private long crashes;
-    private long traceHashes; // of all seeds, in whatever order they ended
-    private long failedAt = Long.MAX_VALUE; // the lowest place
+    private long traceHashes; // combined over all seeds, independent of completion order
+    private long failedAt = Long.MAX_VALUE; // the lowest index of a failed seed
     private @Nullable Violation violation;
     private @Nullable Throwable broken;
 
@@ -55,9 +56,9 @@ final class Exploration {
     }
 
     /**
-     * Runs them, and says every few seconds how far it is.
+     * Runs the seeds and prints progress every few seconds.
      *
-     * @param threads how many at once
+     * @param threads the number of seeds to run in parallel
      * @return the first violation, or null
      */
     @Nullable
@@ -65,7 +66,7 @@ final class Exploration {
         List<Thread> workers = new ArrayList<>();
         for (int i = 1; i <= threads; i++) {
             Thread worker = new Thread(this::work, "simulate-" + i);
-            worker.setDaemon(true); // an interrupted command ends
+            worker.setDaemon(true); // so that an interrupted command can exit
             worker.start();
             workers.add(worker);
         }
@@ -92,7 +93,7 @@ final class Exploration {
                 ran(simulations.apply(next).run(events));
             } catch (Violation e) {
                 failed(place, e);
-            } catch (Throwable e) { // what is no violation either: memory, a class that is missing
+            } catch (Throwable e) { // not a violation: for example, out of memory or a missing class
                 broke(e);
             }
         }
@@ -127,7 +128,7 @@ final class Exploration {
         broken = cause;
     }
 
-    /** {@return how far it is, in one line} */
+    /** {@return a one-line progress summary} */
     synchronized String summary() {
         long elapsed = System.nanoTime() - begun;
         return String.format(
@@ -142,7 +143,7 @@ final class Exploration {
                 coverage);
     }
 
-    /** {@return stands for everything that happened in all seeds: equal seeds have equal ones, on any machine} */
+    /** {@return a hash of all events in all seeds, which is the same for the same seeds on any machine} */
     synchronized long traceHashes() {
         return traceHashes;
     }

@@ -5,7 +5,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 
-/** Writes a violation down: a page of text, and beside it the picture of the message exchange. */
+/** Writes a violation as a Markdown page and a diagram of the message exchange. */
 final class FailureReport {
 
     private static final int ROWS_DRAWN = 90;
@@ -15,10 +15,10 @@ final class FailureReport {
     private final Violation smallest;
 
     /**
-     * Prepares to write.
+     * Creates a report.
      *
-     * @param found as it was found
-     * @param smallest as small as it could be made, and traced
+     * @param found the original violation
+     * @param smallest the shrunk violation, with a trace
      */
     FailureReport(Violation found, Violation smallest) {
         this.found = found;
@@ -28,8 +28,8 @@ final class FailureReport {
     /**
      * Writes {@code seed-N.md} and {@code seed-N.svg}.
      *
-     * @param directory where; it is made if it is not there
-     * @return the page
+     * @param directory the output directory, which is created if missing
+     * @return the path of the page
      */
     Path write(Path directory) throws IOException {
         Files.createDirectories(directory);
@@ -93,7 +93,7 @@ final class FailureReport {
                         String.join("\n", listed));
     }
 
-    /** As it is, whatever a reader of Markdown would take it for. */
+    /** Wraps text in a code block, so that it is not interpreted as Markdown. */
     private static String paragraph(String text) {
         return "```\n" + text + "\n```";
     }

@@ -1,6 +1,9 @@
 package dev.multipaxos.testkit.sim;
 
-/** What may go wrong in a {@link Simulation}. A seed draws a few of these: what happens all the time hides what happens rarely. */
+/**
+ * The faults that a {@link Simulation} can inject. Each seed selects only a few, because frequent faults mask rare
+ * ones.
+ */
 public enum Fault {
     /** Messages are lost. */
     LOSS,
@@ -8,84 +11,87 @@ public enum Fault {
     DUPLICATION,
     /** A message may take a hundred times as long as the one sent after it. */
     REORDERING,
-    /** Bytes of a message change on the way; the checksum of the frame finds it. */
+    /** Bytes of a message are corrupted in transit, and the frame checksum detects it. */
     FLIPPED_BYTES,
     /** One direction between two nodes is cut. */
     ONE_WAY_CUT,
-    /** The nodes fall into two groups that do not hear each other. */
+    /** The nodes are split into two groups that cannot communicate. */
     PARTITION,
-    /** A node's messages, in and out, are held back and then come all at once. */
+    /** A node's incoming and outgoing messages are held back and then delivered in a burst. */
     CLOG,
-    /** All nodes are clogged one after the other, and let go in another order. */
+    /** All nodes are clogged one after the other, and released in a different order. */
     SWIZZLE_CLOG,
-    /** The node that leads is cut off, in one direction or both. */
+    /** The leader is cut off in one or both directions. */
     LEADER_CUT_OFF,
-    /** Messages of one kind, on their way to one node, are held back and come several elections late. */
+    /** Messages of one type to one node are held back and arrive several elections late. */
     LATE_MESSAGES,
     /**
-     * The node that leads sleeps through an election and, awake again, hears of no higher ballot for a while; another loses sight
-     * of the leaders after it, and talks to it.
+     * The leader is paused during an election and, after it resumes, learns of no higher ballot for a while. Another
+     * node loses contact with the later leaders and communicates with the old one.
      */
     LEADER_UNTOLD,
-    /** The node that leads falls asleep while its leases last or are being granted; the others may be started again at once. */
+    /** The leader is paused while its leases are valid or being granted. The other nodes may restart immediately. */
     LATE_GRANTS,
-    /** The node that leads is heard by one other only, and that one gets what it should promise and vote for much too late. */
+    /** The leader reaches only one other node, which receives its prepare and accept requests with a long delay. */
     LATE_VOTER,
-    /** A process ends; its disk keeps everything that was written, forced or not. */
+    /** A process is killed. Its disk keeps all writes, synced or not. */
     KILL,
-    /** A machine stops; of what was not forced its disk keeps any part. */
+    /** A machine loses power. Its disk keeps an arbitrary part of the unsynced writes. */
     POWER_LOSS,
-    /** All machines stop at once. */
+    /** All machines lose power at the same time. */
     POWER_LOSS_OF_ALL,
     /** The power fails again while a node starts. */
     POWER_LOSS_AT_START,
-    /** One node after the other is stopped in good order and started again. */
+    /** The nodes are shut down cleanly and restarted, one after the other. */
     ROLLING_RESTART,
-    /** A write or a force fails: the node stops, and comes back without its page cache. */
+    /** A write or fsync fails. The node stops and restarts without its page cache. */
     IO_ERROR,
-    /** A read fails, while others are served or while the node starts; the next one succeeds. */
+    /** A read fails while the node serves other nodes or starts. The next read succeeds. */
     READ_ERROR,
-    /** The disk is full, and after a while there is room again. */
+    /** The disk fills up, and space becomes available again after a while. */
     DISK_FULL,
-    /** Of the names that were not made durable a power loss keeps any, not only the first so many. */
+    /** A power loss keeps any subset of the unsynced directory changes, not only a prefix. */
     REORDERED_NAMES,
-    /** A bit of what is at rest on a disk changes, or a sector becomes zero. */
+    /** A bit of stored data flips, or a sector is zeroed. */
     ROT,
-    /** A disk says that a write is done, and never does it; the page cache hides that for a while. */
+    /** A disk acknowledges a write but never performs it. The page cache hides this for a while. */
     LOST_WRITE,
-    /** A write goes to another place of the disk, and is missing where it belongs. */
+    /** A write lands at the wrong disk location and is missing from the right one. */
     MISDIRECTED_WRITE,
-    /**
-     * A force fails, and what it did not write looks written from then on; the process comes back and the machine goes on.
-     */
+    /** An fsync fails, and the unwritten pages appear written from then on. The process restarts without a reboot. */
     LYING_PAGE_CACHE,
-    /** A node's disk is wiped, and the node started on it: it must be refused, and is lost. */
+    /** A node is started on a wiped disk. It must be rejected, and is lost. */
     WIPED_DISK,
-    /** A node comes back on an older copy of its disk, perhaps after failed starts: it must be refused, and is lost. */
+    /** A node restarts on a stale copy of its disk, possibly after failed starts. It must be rejected, and is lost. */
     OLD_DISK,
-    /** A second process comes under a node's id, with an empty directory or an older copy of the disk: it must be refused, the node goes on. */
+    /**
+     * A second process starts with a node's id and an empty directory or a stale copy of the disk. It must be rejected,
+     * and the original node continues.
+     */
     TWIN,
-    /** The disk takes a part of a write and says so. */
+    /** The disk performs only part of a write and reports the shorter length. */
     SHORT_WRITE,
-    /** A force takes as long as an election. */
+    /** An fsync takes as long as an election. */
     SLOW_DISK,
     /** The state machine is slower than the log. */
     SLOW_STATE_MACHINE,
-    /** A process stands still for a while, and does not know it. */
+    /** A process is paused for a while without noticing. */
     PAUSE,
     /** Clocks run at different rates. */
     DRIFT,
-    /** A wall clock jumps, ahead or back. */
+    /** A wall clock jumps forward or backward. */
     CLOCK_JUMP,
-    /** A node comes back with the next version of the application, and takes larger commands. No fault at all, but a change under way. */
+    /**
+     * A node restarts with the next application version and accepts larger commands. This is a change, not a failure.
+     */
     UPGRADES,
-    /** Whoever leads has another member lead, now and then. */
+    /** The leader periodically transfers leadership to another member. */
     HAND_OVER,
-    /** Nodes join, and members are added, removed and replaced. No fault either. */
+    /** Nodes join, and members are added, removed and replaced. This is not a failure. */
     NEW_MEMBERS,
-    /** The last of the founders is a witness. No fault either. */
+    /** The last initial member is a witness. This is not a failure. */
     WITNESS,
-    /** Members have zones, and these are counted. No fault either. */
+    /** Members have zones, and quorums count zones. This is not a failure. */
     ZONES,
     /** A member or a joining node is started on the store of another cluster, ahead or behind: the start must fail. */
     FOREIGN_STORE,
@@ -94,12 +100,12 @@ public enum Fault {
     /** A joining node of an earlier version claims and offers the state of another cluster: no node may accept it. */
     FOREIGN_JOINER;
 
-    /** {@return whether it brings the state of another cluster} */
+    /** {@return whether this fault introduces the state of another cluster} */
     boolean isForeign() {
         return this == FOREIGN_STORE || this == FOREIGN_DIRECTORY || this == FOREIGN_JOINER;
     }
 
-    /** {@return whether a disk is no longer what was written to it, and does not say so} */
+    /** {@return whether this fault silently corrupts a disk} */
     boolean isDamage() {
         return this == ROT || this == LOST_WRITE || this == MISDIRECTED_WRITE;
     }

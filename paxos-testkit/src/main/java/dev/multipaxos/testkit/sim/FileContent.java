@@ -6,17 +6,18 @@ import java.util.List;
 import java.util.SplittableRandom;
 
 /**
- * What one simulated file holds: what a reader sees, what was forced, and where the disk lies about that.
+ * The content of one simulated file: what a reader sees, what was synced, and where the disk silently differs from
+ * that.
  *
- * <p><b>Where damage strikes.</b> A journal cannot tell a last batch that rots before any mark follows it from a torn tail
- * ({@code docs/internals/storage.md}, Limits). So a journal is damaged below its last forced batch only, the header of which is such a
- * mark: what is damaged must then be found, without exception.
+ * <p><b>Where corruption is injected.</b> A journal cannot distinguish a torn tail from a last batch that is corrupted
+ * before any mark follows it ({@code docs/internals/storage.md}, Limits). A journal is therefore corrupted only below
+ * its last synced batch, whose header is such a mark. Every such corruption must be detected.
  */
 final class FileContent {
     static final int SECTOR_BYTES = 512;
     private static final int PAGE_BYTES = 4_096;
 
-    /** Bytes that were written and not forced. */
+    /** Bytes that were written but not synced. */
     @SuppressWarnings("ArrayRecordComponent") // never compared
     private record Write(int position, byte[] bytes, int sizeAfter, boolean lost) {
         int end() {
@@ -24,7 +25,7 @@ final class FileContent {
         }
     }
 
-    /** What is really on the disk, where the page cache shows something else. */
+    /** The actual content of the disk at a position where the page cache shows something else. */
     @SuppressWarnings("ArrayRecordComponent") // never compared
     private record Hidden(int position, byte[] bytes) {}
 
@@ -36,28 +37,28 @@ final class FileContent {
     private int forcedSize;
     private final List<Write> unforced = new ArrayList<>();
     private final List<Hidden> hidden = new ArrayList<>();
-    private int marked; // where the last forced batch of a journal begins
-    private boolean lied; // a force failed, and its pages have looked clean since
+    private int marked; // the start of the last synced batch of a journal
+    private boolean lied; // an fsync failed, and its pages have appeared clean since
 
     /**
-     * An empty file.
+     * Creates an empty file.
      *
-     * @param journal whether it is written batch by batch
+     * @param journal whether the file is written in batches
      */
     FileContent(boolean journal) {
         this.journal = journal;
     }
 
     /**
-     * It is written batch by batch from now on, from the beginning: the reserve, or a segment that was trimmed, which becomes another
-     * one.
+     * Turns the file into a journal segment, written in batches from the start. Used for the reserve and for recycled
+     * segments.
      */
     void becomeJournal() {
         journal = true;
         marked = 0;
     }
 
-    /** It is a segment no more, and will be another one. */
+    /** Marks a former segment as recycled. */
     void useAgain() {
         usedAgain = true;
     }
@@ -74,9 +75,9 @@ final class FileContent {
         return now;
     }
 
-    // ---- written and forced ----
+    // ---- writing and syncing ----
 
-    /** Writes; with {@code lost} the disk will say so, and not do it. */
+    /** Writes bytes. If {@code lost} is true, the disk acknowledges the write but does not perform it. */
     void write(int position, byte[] bytes, int sizeAfter, boolean lost) {
         now = put(now, position, bytes);
         size = sizeAfter;
@@ -111,14 +112,14 @@ final class FileContent {
         return Arrays.copyOfRange(source, from, Math.min(write.end(), source.length));
     }
 
-    /** A page is written whole, with what an earlier force has left in it; one that was cut off since then is not. */
+    /** Writes whole pages, including data that an earlier failed fsync left in them, but not pages truncated since. */
     private void putPages(Write write) {
         int to = Math.min(size, (write.end() + PAGE_BYTES - 1) / PAGE_BYTES * PAGE_BYTES);
         int from = Math.min(to, write.position / PAGE_BYTES * PAGE_BYTES);
         forced = put(forced, from, Arrays.copyOfRange(now, from, to));
     }
 
-    /** A force has failed, and the pages that it did not write count as written from now on. */
+    /** Simulates a failed fsync, after which the unwritten pages count as clean. */
     void failToForce() {
         unforced.clear();
         lied = true;
@@ -149,7 +150,9 @@ final class FileContent {
         return true;
     }
 
-    /** Each sector as it was after any of the writes; so the size. Then what the disk hid is seen. */
+    /**
+     * Reverts each sector, and the size, to its state after any of the unsynced writes. Then reveals hidden corruption.
+     */
     void losePower(SplittableRandom random, int sectorBytes) {
         if (unforced.isEmpty() && hidden.isEmpty() && !lied) {
             return;
@@ -170,7 +173,7 @@ final class FileContent {
         for (Write write : unforced) {
             longest = Math.max(longest, write.end());
         }
-        int mood = random.nextInt(4); // all, nothing, or anything
+        int mood = random.nextInt(4); // keep all writes, none, or a random subset
         int[] survives = new int[longest / sectorBytes + 1];
         for (int sector = 0; sector < survives.length; sector++) {
             survives[sector] = mood == 0 ? unforced.size() : mood == 1 ? 0 : random.nextInt(unforced.size() + 1);
@@ -193,7 +196,7 @@ final class FileContent {
         unforced.clear();
     }
 
-    /** {@return what is truly on the disk once what is not forced yet was written, as a file of its own} */
+    /** {@return a copy with the actual content of the disk after all unsynced writes have been flushed} */
     FileContent platter() {
         FileContent platter = copy();
         platter.force();
@@ -212,14 +215,14 @@ final class FileContent {
         }
     }
 
-    // ---- damage ----
+    // ---- corruption ----
 
-    /** {@return where that ends which may be damaged} */
+    /** {@return the end of the range that may be corrupted} */
     int damageableTo() {
         return Math.min(journal ? marked : forcedSize, forcedSize);
     }
 
-    /** A bit changes, or a sector becomes zero. */
+    /** Flips a bit or zeroes a sector. */
     void rot(int at, SplittableRandom random) {
         if (random.nextBoolean()) {
             change(at, new byte[] {(byte) (forced[at] ^ 1 << random.nextInt(8))});
@@ -234,7 +237,7 @@ final class FileContent {
         now = put(now, position, bytes);
     }
 
-    /** A write meant for another place went here; it is seen when the page cache is gone. */
+    /** Places a misdirected write here. It becomes visible when the page cache is dropped. */
     void hide(int position, byte[] bytes) {
         hidden.add(new Hidden(position, bytes));
     }

@@ -27,8 +27,8 @@ import java.util.List;
 import java.util.SplittableRandom;
 
 /**
- * Confronts a running cluster with the state of another one that was bootstrapped with the same configuration. The other
- * cluster's log is shorter or longer than that of the node that is struck.
+ * Confronts a running cluster with the state of another one that was bootstrapped with the same configuration. The
+ * other cluster's log is shorter or longer than that of the targeted node.
  */
 final class ForeignStateFaults {
 
@@ -103,7 +103,7 @@ final class ForeignStateFaults {
                 + " starts on the store of another cluster, at slot " + log.size());
     }
 
-    /** Connects the directory of a member or of a joining node. It has met no peer, so only its log gives it away. */
+    /** Connects the directory of a member or of a joining node. It has met no peer, so only its log identifies it. */
     private void connectDirectory(SimulatedNode node, IsolatedNode other, List<Value> log, SplittableRandom random) {
         int id = 1 + random.nextInt(joinerId);
         if (id == node.id() || !node.machine().hasOpenedSession()) {
@@ -173,7 +173,7 @@ final class ForeignStateFaults {
         }
     }
 
-    /** The checks of agreement, validity and liveness fail if the node believes any of this. */
+    /** The checks of agreement, validity and liveness fail if the node trusts any of these messages. */
     private void claim(SimulatedNode node, Envelope envelope, long progress, SplittableRandom random) {
         long next = node.replica().chosenUpTo() + 1;
         if (random.nextInt(3) == 0) {

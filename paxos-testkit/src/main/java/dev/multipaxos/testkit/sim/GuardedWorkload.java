@@ -18,8 +18,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A workload of which anything may be wrong. What its parts throw, and what the checks find, is an {@link AssertionError} that
- * says what was asked of them. The first one is kept: a future or a thread's loop may keep what is thrown to itself.
+ * Wraps a workload that may be buggy. Its exceptions and failed checks become an {@link AssertionError} that names the
+ * operation. The first error is retained, because a future or a thread's loop may swallow the thrown exception.
  */
 final class GuardedWorkload<C, R extends @Nullable Object> {
 
@@ -39,7 +39,7 @@ final class GuardedWorkload<C, R extends @Nullable Object> {
 
     // ---- findings
 
-    /** {@return an error to throw} */
+    /** Records an error and returns it for the caller to throw. */
     AssertionError found(String what, @Nullable Throwable cause) {
         AssertionError error = new AssertionError(what, cause);
         found = found == null ? error : found;
@@ -52,19 +52,19 @@ final class GuardedWorkload<C, R extends @Nullable Object> {
         }
     }
 
-    /** Throws what was found, if anything was. */
+    /** Throws the recorded error, if any. */
     void rethrow() {
         if (found != null) {
             throw found;
         }
     }
 
-    /** {@return what was found; else what was thrown} */
+    /** {@return the recorded error, or the given throwable if there is none} */
     Throwable reason(Throwable thrown) {
         return found == null ? thrown : found;
     }
 
-    /** Lets something of the user's run, which must not throw anything at all. */
+    /** Runs user code, which must not throw. */
     <T extends @Nullable Object> T guard(Supplier<String> what, Callable<T> work) {
         try {
             return work.call();
@@ -78,7 +78,7 @@ final class GuardedWorkload<C, R extends @Nullable Object> {
         }
     }
 
-    // ---- what clients want
+    // ---- client requests
 
     C command(SplittableRandom random) {
         return guard(() -> "workload: command()", () -> workload.command(random));
@@ -99,14 +99,14 @@ final class GuardedWorkload<C, R extends @Nullable Object> {
         return workload.timedSpecification();
     }
 
-    /** Runs a check that asks the specification. */
+    /** Runs a check that calls the specification. */
     <T> T specified(Callable<T> check) {
         return guard(() -> "linearizability: the specification", check);
     }
 
     // ---- codecs
 
-    /** Encodes what a client is about to ask for, and sees that it can be decoded. */
+    /** Encodes a command that a client is about to send, and checks that it can be decoded. */
     Bytes asked(C command) {
         Bytes encoded = encoded(commands, command);
         int max = workload.commandBytesMax();
@@ -130,7 +130,7 @@ final class GuardedWorkload<C, R extends @Nullable Object> {
         return decoded(answers, encoded);
     }
 
-    /** Sees that an answer can be decoded. */
+    /** Checks that a result can be decoded. */
     void checkDecodes(R answer, Bytes encoded) {
         checkDecodes(answers, answer, encoded);
     }
@@ -156,24 +156,24 @@ final class GuardedWorkload<C, R extends @Nullable Object> {
 
     // ---- state machines
 
-    /** {@return what the state machines have outside of the simulation} */
+    /** {@return the state machines' storage locations outside the simulation} */
     Places places() {
         return places;
     }
 
-    /** {@return a state machine that lives there; it may have a store of its own} */
+    /** {@return a new, possibly durable state machine that uses the given location} */
     StateMachine<C, R> machine(Place place) {
         return guard(() -> "workload: stateMachine()", () -> workload.stateMachine(place));
     }
 
-    /** {@return a fresh state machine that belongs to no node, and is run as one without a store of its own} */
+    /** {@return a new state machine that belongs to no node and is driven like a non-durable one} */
     StateMachine<C, R> machine() {
         Store files = new Store(places);
         StateMachine<C, R> machine = machine(files.next(0, 1));
         return machine instanceof DurableStateMachine<C, R> durable ? new Detached<>(this, files, durable) : machine;
     }
 
-    /** Nobody needs such a state machine any more. */
+    /** Releases a state machine that belongs to no node. */
     void leave(@Nullable StateMachine<C, R> machine) {
         if (machine instanceof Detached<C, R> detached) {
             detached.close();
@@ -235,7 +235,7 @@ final class GuardedWorkload<C, R extends @Nullable Object> {
         });
     }
 
-    /** {@return the snapshot, captured and written at once} */
+    /** {@return the snapshot, captured and immediately written} */
     Bytes state(StateMachine<C, R> machine, Supplier<String> who) {
         return write(capture(machine, who), who);
     }
@@ -251,7 +251,7 @@ final class GuardedWorkload<C, R extends @Nullable Object> {
         });
     }
 
-    /** {@return where two snapshots that should be equal are not, for people} */
+    /** {@return a description of where two snapshots differ} */
     static String difference(Bytes one, Bytes other) {
         int at = Arrays.mismatch(one.toArray(), other.toArray());
         return one.length() + " bytes and " + other.length() + ", equal up to byte " + at;

@@ -6,18 +6,18 @@ import java.util.List;
 import java.util.function.IntPredicate;
 
 /**
- * Looks for what a start has found in what was appended. It is a stretch of that, in order; in front only what was obsolete may
- * be missing, and in between only what the storage itself says to be lost.
+ * Matches the records found at a start against those appended. They must form an ordered run. Only obsolete records may
+ * be missing at the front, and only records that the storage reports as lost may be missing in between.
  */
 final class JournalMatch {
 
-    /** What a start is shown. */
+    /** An item that recovery reports. */
     sealed interface Found {}
 
-    /** A record, as the storage was given it. */
+    /** A record as it was passed to the storage. */
     record Appended(int kind, long slotFrom, long slotTo, Bytes bytes) implements Found {}
 
-    /** A place where records are lost, that touched no other slots than these, if any, and no higher ballot. */
+    /** A gap of lost records, which touched at most these slots and promised no higher ballot. */
     record Gap(long slotFrom, long slotTo, Ballot promised) implements Found {
         boolean covers(Appended record) {
             return record.slotTo == 0 || (slotFrom <= record.slotFrom && record.slotTo <= slotTo);
@@ -27,8 +27,8 @@ final class JournalMatch {
     private final List<Appended> appended;
     private final IntPredicate obsolete; // by the record's index
     private final List<Found> found;
-    private int first; // of what was appended, what was found first
-    private int end; // behind the last one
+    private int first; // the index of the first appended record that was found
+    private int end; // the index after the last one
 
     JournalMatch(List<Appended> appended, IntPredicate obsolete, List<Found> found) {
         this.appended = appended;
@@ -37,10 +37,10 @@ final class JournalMatch {
     }
 
     /**
-     * Looks for it.
+     * Performs the match.
      *
-     * @param durable so many of what was appended were forced
-     * @return whether all is as it may be
+     * @param durable the number of appended records that were synced
+     * @return whether the records found are a valid recovery result
      */
     boolean holds(int durable) {
         for (first = 0; first <= appended.size(); first++) {
@@ -71,7 +71,9 @@ final class JournalMatch {
         return resumes(next, at, durable);
     }
 
-    /** Over a gap, or several, as long as what is passed over is what they may have swallowed. */
+    /**
+     * Resumes the match after one or more gaps, provided that each skipped record is covered by a gap or is obsolete.
+     */
     private boolean resumes(int gaps, int from, int durable) {
         int behind = gaps;
         while (behind < found.size() && found.get(behind) instanceof Gap) {
@@ -91,7 +93,7 @@ final class JournalMatch {
         return found.subList(gaps, behind).stream().anyMatch(gap -> ((Gap) gap).covers(record));
     }
 
-    /** {@return what is there and what was expected, for people} */
+    /** {@return a description of the first difference between found and appended records} */
     static String difference(List<Found> found, List<Appended> appended) {
         int at = 0;
         int gaps = 0;
@@ -110,7 +112,7 @@ final class JournalMatch {
         return first;
     }
 
-    /** {@return the index behind the last record that was found} */
+    /** {@return the index after the last record that was found} */
     int end() {
         return end;
     }

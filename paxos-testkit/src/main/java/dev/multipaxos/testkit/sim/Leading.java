@@ -4,7 +4,7 @@ import static dev.multipaxos.testkit.sim.Checks.check;
 
 import dev.multipaxos.core.Ballot;
 
-/** The ballots that a node leads with, and what must hold of whoever leads. */
+/** Tracks the ballots that a node leads with, and checks the invariants of leaders. */
 final class Leading {
 
     private Ballot ballot = Ballot.ZERO;
@@ -14,7 +14,7 @@ final class Leading {
         return ballot;
     }
 
-    /** The node leads. {@return whether with another ballot than before} */
+    /** Records that the node is leader, and returns whether its ballot has changed. */
     boolean notice(SimulatedNode node, Ballot now) {
         if (now.equals(ballot)) {
             return false;
@@ -28,8 +28,9 @@ final class Leading {
     }
 
     /**
-     * Checks that nobody leads while another holds a lease, but with a lower ballot. Who was elected by members that the holder knows to have
-     * been followed by others may lead: it can choose only what is chosen, until those elect it, too.
+     * Checks that no node leads with a higher ballot while another holds a lease. The exception is a leader elected by
+     * a configuration that the lease holder knows to be superseded. Until the new configuration also elects it, that
+     * leader can only choose values that are already chosen.
      */
     static void mustNotLeadBesides(SimulatedNode node, SimulatedNode holder) {
         check(
