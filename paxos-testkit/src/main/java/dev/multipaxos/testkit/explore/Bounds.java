@@ -4,17 +4,18 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What is explored: everything that fits into these numbers.
+ * The bounds of an exploration.
  *
- * @param acceptors how many members there are, all of them voters; nodes 1, 2, 3 …
- * @param proposers how many of them may campaign: the first ones
- * @param ballots how many campaigns there may be, of all nodes together; each takes a fresh ballot
- * @param slots a leader takes fresh values in slots up to this one
- * @param alpha how many slots may be open
- * @param crashes how many crashes there may be, of all nodes together; a node that crashes starts again from its disk
- * @param slowDisk whether a record is durable only some time after it was appended, or at once
- * @param reduced whether what cannot matter is left out of a state; without it, states are compared in full
- * @param change which members a leader may replace by which, at any time or never; null: all acceptors are members for ever
+ * @param acceptors the number of members, all of them voters, with ids 1, 2, 3 …
+ * @param proposers the number of members that may campaign, starting with the lowest id
+ * @param ballots the maximum number of campaigns across all nodes; each uses a new ballot
+ * @param slots the last slot in which a leader proposes new values
+ * @param alpha the maximum number of slots in flight
+ * @param crashes the maximum number of crashes across all nodes; a crashed node restarts from its disk
+ * @param slowDisk whether a record becomes durable only some time after it is appended, rather than immediately
+ * @param reduced whether irrelevant details are omitted from states; otherwise states are compared in full
+ * @param change a membership change that a leader may propose at any time or never; if null, all acceptors are
+ *     permanent members
  */
 record Bounds(
         int acceptors,
@@ -30,10 +31,10 @@ record Bounds(
     static final int BALLOTS_MAX = 20;
 
     /**
-     * A change of the members.
+     * A membership change.
      *
-     * @param from who decides at first
-     * @param to who decides later
+     * @param from the initial voters
+     * @param to the voters after the change
      */
     record Change(List<Integer> from, List<Integer> to) {
         Change {

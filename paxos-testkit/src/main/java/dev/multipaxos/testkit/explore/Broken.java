@@ -2,7 +2,7 @@ package dev.multipaxos.testkit.explore;
 
 import java.util.function.Supplier;
 
-/** Something does not hold that must. */
+/** Signals a violated invariant. */
 final class Broken extends RuntimeException {
     private static final long serialVersionUID = 1;
 

@@ -4,12 +4,12 @@ import dev.multipaxos.core.Value;
 import java.util.List;
 import java.util.stream.IntStream;
 
-/** Who decides about a slot, by what is chosen before it. Sets of nodes are numbers with a bit for each id. */
+/** Determines the voters of a slot from the values chosen before it. Node sets are bit masks indexed by node id. */
 final class Deciders {
 
     private final Bounds bounds;
     private final Values values;
-    private final int chosen; // in the row, of slot 1
+    private final int chosen; // the index of slot 1's chosen value in the state vector
     private final int before;
     private final int after;
 
@@ -28,7 +28,7 @@ final class Deciders {
         return nodes.stream().mapToInt(node -> 1 << node).sum();
     }
 
-    /** Whether these nodes choose what they vote for in a slot; not as long as it is open who decides there. */
+    /** Returns whether these nodes form a quorum for a slot. Returns false while the slot's voters are undetermined. */
     boolean choose(int[] row, int slot, int voters) {
         int members = before;
         for (int earlier = 1; before != after && earlier <= slot - bounds.alpha(); earlier++) {
@@ -36,13 +36,13 @@ final class Deciders {
             if (value == null) {
                 return false;
             } else if (value instanceof Value.Reconfigure) {
-                members = after; // a second one would have no effect
+                members = after; // a second change would have no effect
             }
         }
         return isQuorum(members, voters);
     }
 
-    /** Whether these nodes choose what they vote for in some slot. */
+    /** Returns whether these nodes form a quorum in either configuration. */
     boolean mayChoose(int voters) {
         return isQuorum(before, voters) || isQuorum(after, voters);
     }

@@ -12,12 +12,12 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The disk of one node, as a value. What is durable is kept the way {@link Replay} reads it back, so that journals that say the
- * same are equal.
+ * The disk of one node, as an immutable value. Durable state is kept in the form that {@link Replay} produces, so that
+ * equivalent journals are equal.
  *
- * @param durable what a restart sees
+ * @param durable the state that a restart recovers
  * @param executed the values of the slots up to its base
- * @param unsynced records that a crash may still take away, oldest first
+ * @param unsynced the records that a crash may still lose, oldest first
  */
 record Disk(Durable durable, List<Value> executed, List<Record> unsynced) {
 
@@ -34,12 +34,12 @@ record Disk(Durable durable, List<Value> executed, List<Record> unsynced) {
         return new Disk(durable, executed, longer);
     }
 
-    /** The first so many of the unsynced records become durable. */
+    /** Makes the given number of oldest unsynced records durable. */
     Disk sync(long records) {
         return crash((int) records).with(unsynced.subList((int) records, unsynced.size()));
     }
 
-    /** The first so many of the unsynced records were durable, though nobody knew; the others are gone. */
+    /** Simulates a crash that keeps the given number of oldest unsynced records and loses the rest. */
     Disk crash(int kept) {
         return kept == 0 ? with(List.of()) : fold(durable, executed, unsynced.subList(0, kept));
     }
@@ -48,7 +48,7 @@ record Disk(Durable durable, List<Value> executed, List<Record> unsynced) {
         return new Disk(durable, executed, unsyncedNow);
     }
 
-    /** What a restart sees, with what the executed values say of the members. */
+    /** Returns the state that a restart recovers, with the membership derived from the executed values. */
     Durable restored(Configuration founders) {
         Register register = Register.founded(founders);
         for (int i = 0; i < durable.base(); i++) {
@@ -64,7 +64,7 @@ record Disk(Durable durable, List<Value> executed, List<Record> unsynced) {
                 register.version() == 0 ? null : register);
     }
 
-    /** What a restart would make of a replica's own idea of its disk. */
+    /** Returns the state that a restart would recover from a replica's own view of its disk. */
     static Durable restarted(Durable durable, List<Value> executed) {
         return fold(durable, executed, List.of()).durable();
     }

@@ -13,16 +13,16 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What must be equal for two states of a node to be the same, when the reduction is on: all that safety can still depend on.
+ * The canonical form of a node's state under reduction. It holds everything that safety can still depend on.
  *
- * @param prospects what may still happen to it, see the constants
- * @param durable what it takes its disk for
+ * @param prospects flags for what may still happen to the node; see the constants
+ * @param durable the node's view of its disk
  * @param chosen the slots in memory that it knows to be chosen
- * @param proposer all of the proposer; of a leader with nothing left to propose only what it still counts
- * @param nextRound where its next campaign begins; 0 if nobody campaigns any more
- * @param gate what waits for the disk
- * @param disk what a restart would find
- * @param memory all of its memory where members change, since more depends on it then; else null
+ * @param proposer the full proposer state, or only the vote counts for a leader with nothing left to propose
+ * @param nextRound the round of its next campaign, or 0 if no node campaigns any more
+ * @param gate the messages that wait for the disk
+ * @param disk the state that a restart would find
+ * @param memory the full volatile state if the membership can change, because more depends on it then; otherwise null
  */
 record Essence(
         int node,
@@ -37,21 +37,21 @@ record Essence(
         Disk disk,
         @Nullable Volatile memory) {
 
-    /** A node may still crash, or its disk is slow: what is on it matters. */
+    /** A node may still crash, or disks are slow, so the disk content matters. */
     static final int DISK = 1;
-    /** Somebody may still campaign: rounds that were seen matter. */
+    /** A node may still campaign, so the rounds seen matter. */
     static final int CAMPAIGNS = 2;
-    /** A promise may still be asked of it: votes matter at whatever ballot. */
+    /** The node may still receive a prepare, so its votes at all ballots matter. */
     static final int PROMISES = 4;
 
     static final int ALL = DISK | CAMPAIGNS | PROMISES;
 
-    /** What is left of a leader that has proposed, or knows the choice, in every slot. */
+    /** The remaining state of a leader that has proposed in, or knows the chosen value of, every slot. */
     private record Counting(Ballot ballot, List<Long> votes) {}
 
     /**
-     * Left out always: the counters of time, who was heard, and who may have what; they decide when a node campaigns, steps down or
-     * asks for values, and here it may do so whenever it likes.
+     * Computes the canonical form. It always omits timers, peer liveness and peer progress. Those only decide when a
+     * node campaigns, steps down or requests values, and the model lets it do so at any time.
      */
     static Essence of(NodeState state, Replica replica, int prospects, long nextRound, Bounds bounds) {
         boolean changes = bounds.change() != null;
@@ -79,8 +79,9 @@ record Essence(
     }
 
     /**
-     * A vote below the promise is told only in promises, and to a restart. Once neither comes any more it is as good as none, and a value
-     * that is known to be chosen there was voted for at no ballot that matters. Which choices are on the disk only a restart asks.
+     * Removes irrelevant durable state. A vote below the promised ballot is visible only in promises and after a
+     * restart. Once neither can happen, the vote is dropped, or only its ballot if the value is known to be chosen.
+     * Which choices are recorded on disk matters only to a restart.
      */
     private static Durable relevant(Durable durable, SlotRanges known, int prospects) {
         boolean onDisk = (prospects & DISK) != 0;
@@ -98,7 +99,7 @@ record Essence(
         return new Durable(durable.promised(), durable.base(), onDisk ? durable.chosenUpTo() : durable.base(), entries);
     }
 
-    /** Whether a leader has proposed, or knows the choice, in every slot. */
+    /** Returns whether the replica is a leader that has proposed in, or knows the chosen value of, every slot. */
     static boolean hasProposedAll(Replica replica, int slots) {
         if (!replica.isLeader()) {
             return false;

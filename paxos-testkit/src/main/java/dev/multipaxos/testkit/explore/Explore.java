@@ -93,7 +93,7 @@ public final class Explore implements Callable<Integer> {
     /**
      * Runs the command.
      *
-     * @param arguments as {@code --help} says
+     * @param arguments the command-line arguments; see {@code --help}
      */
     public static void main(String[] arguments) {
         System.exit(commandLine().execute(arguments));
@@ -106,7 +106,7 @@ public final class Explore implements Callable<Integer> {
         });
     }
 
-    /** Not for programs: see {@link #main}. */
+    /** Use {@link #main} instead. */
     private Explore() {}
 
     @Override

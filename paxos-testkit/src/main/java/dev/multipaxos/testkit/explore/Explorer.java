@@ -13,29 +13,30 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Goes through every state of a cluster within {@link Bounds}, breadth first, and checks each.
+ * Explores every state of a cluster within {@link Bounds} breadth first, and checks each one.
  *
- * <p>A state is a row of numbers: each node's {@link Local}, who has campaigned in each round, how many crashes there were, which
- * value each slot was chosen with, the votes in it that may still matter, and the letters under way, ascending.
+ * <p>A state is a vector of numbers: each node's {@link Local}, the nodes that campaigned in each round, the crash
+ * count, each slot's chosen value, each slot's relevant votes, and the ids of the messages in flight in ascending
+ * order.
  */
 final class Explorer {
 
     private static final int NUMBERS_MAX = 1 << 14;
     private static final long PROGRESS_NANOS = 5_000_000_000L;
 
-    /** Gets each state that one step leads to, in {@link #next}. */
+    /** Receives each successor state in {@link #next}. */
     private interface Visitor {
-        /** Says whether it has seen enough. */
+        /** Returns true to stop the expansion. */
         boolean visit(int length);
     }
 
-    /** Gets every state. */
+    /** Observes every state. */
     interface Watcher {
         /**
-         * A state is seen for the first time.
+         * Called when a state is visited for the first time.
          *
          * @param nodes the states of the nodes
-         * @param campaigned for each round from the first on, a bit for each node that has campaigned in it
+         * @param campaigned for each round from the first, a bit for each node that has campaigned in it
          */
         void seen(List<Local> nodes, int[] campaigned);
     }
@@ -47,22 +48,22 @@ final class Explorer {
     private final Values values = new Values();
     private final Votes history;
     private final Deciders deciders;
-    private final long[] promised; // by node; room for checkAgreement
+    private final long[] promised; // by node; scratch space for checkAgreement
     private final Visited visited = new Visited();
     private final Frontier frontier = new Frontier();
 
-    // Places in the row.
+    // Indexes into the state vector.
     private final Rounds rounds;
     private final int crashes;
-    private final int chosen; // of slot 1; 0: nothing
-    private final int votes; // in slot 1, see Votes
+    private final int chosen; // slot 1's chosen value, which is 0 if there is none
+    private final int votes; // slot 1's votes; see Votes
     private final int letters;
 
     private final int[] state = new int[NUMBERS_MAX];
     private final int[] next = new int[NUMBERS_MAX];
-    private int mover; // the node that takes the step under way
+    private int mover; // the node that takes the current step
     private int stepInput;
-    private int fetchedFrom; // 0: it fetches nothing
+    private int fetchedFrom; // 0 if the step is not a catch-up
     private long transitions;
 
     Explorer(Bounds bounds, Sabotage sabotage) {
@@ -85,11 +86,11 @@ final class Explorer {
     }
 
     /**
-     * Explores.
+     * Runs the exploration.
      *
-     * @param statesMax stops after so many states
-     * @param nanosMax stops after so long
-     * @param progress is told every few seconds
+     * @param statesMax the maximum number of states
+     * @param nanosMax the time limit
+     * @param progress receives an interim result every few seconds
      */
     Result run(long statesMax, long nanosMax, Consumer<Result> progress) {
         long begun = System.nanoTime();
@@ -99,7 +100,7 @@ final class Explorer {
         visited.add(hash, 0);
         frontier.add(state, first);
         int depth = 0;
-        long levelEnds = 1; // states seen when the level that is expanded was complete
+        long levelEnds = 1; // the number of states visited when the current level was complete
         long expanded = 0;
         while (frontier.size() > 0) {
             long now = (expanded & 0x3FF) == 0 ? System.nanoTime() : said;
@@ -166,7 +167,7 @@ final class Explorer {
         told.seen(nodes, Arrays.copyOfRange(state, bounds.acceptors(), rounds.end()));
     }
 
-    /** Walks the way again, from hash to hash. */
+    /** Replays a path of state hashes to produce a trace. */
     private List<String> trace(List<Long> path, String last) {
         List<String> lines = new ArrayList<>();
         int length = begin();
@@ -258,7 +259,9 @@ final class Explorer {
         return false;
     }
 
-    /** Whether a leader that idles may have to propose something all the same, when it learns a choice or its disk is done. */
+    /**
+     * Returns whether an idle leader may still have to propose, after it learns a chosen value or its sync completes.
+     */
     private boolean givingUpMatters() {
         return !bounds.reduced() || bounds.slowDisk() || bounds.alpha() < bounds.slots();
     }
@@ -268,7 +271,7 @@ final class Explorer {
         if (local.nextRound == 0 || !rounds.isAnyLeft(state)) {
             return false;
         }
-        long used = rounds.last(state, node, local.promisedOnDisk >> 8); // nobody can have heard of a later one
+        long used = rounds.last(state, node, local.promisedOnDisk >> 8); // no node can have seen a later one
         check(
                 local.nextRound > used,
                 () -> "a ballot is never used twice: node " + node + " is about to campaign in round " + local.nextRound
@@ -281,12 +284,12 @@ final class Explorer {
         return false;
     }
 
-    /** A node that is behind asks one that is ahead, and has the answer. */
+    /** Lets a lagging node request values from a node that is ahead and receive the response, in one step. */
     private boolean fetch(int node, int from, int length, Visitor visitor) {
         mover = node;
         fetchedFrom = from;
         long first = local(node).chosenUpTo + 1;
-        long last = first <= local(from).base ? local(from).base : local(from).chosenUpTo; // one answer, not two
+        long last = first <= local(from).base ? local(from).base : local(from).chosenUpTo; // ensures a single response
         CatchUpRequest request = new CatchUpRequest(first, last);
         Outcome asked = steps.outcome(local(from), mail.letter(node, from, request).id);
         check(asked.after() == local(from) && asked.count() == 1, () -> "node " + from + " does not answer " + request);
@@ -325,7 +328,7 @@ final class Explorer {
         return bounds.slowDisk() || next[crashes] < bounds.crashes();
     }
 
-    /** Takes states of nodes for the same that differ only in what can have no consequence any more. */
+    /** Merges node states that differ only in details that can no longer have any effect. */
     private void forget(int length) {
         boolean campaignsLeft = rounds.isAnyLeft(next);
         int asked = 0; // a bit for each node
@@ -342,7 +345,7 @@ final class Explorer {
         }
     }
 
-    /** The lowest round in which anybody may still campaign. */
+    /** Returns the lowest round in which any node may still campaign. */
     private long lowestRound() {
         long lowest = Long.MAX_VALUE;
         for (int node = 1; node <= bounds.proposers(); node++) {
@@ -352,7 +355,7 @@ final class Explorer {
         return lowest;
     }
 
-    /** The old letters and the new ones, in order, without those that cannot matter any more. */
+    /** Writes the old and new messages in order, omitting those that can no longer matter. */
     private int putLetters(int node, int input, Outcome outcome, int length) {
         int reached = letters;
         for (int at = letters; at < length; at++) {
@@ -373,7 +376,7 @@ final class Explorer {
         return reached;
     }
 
-    /** What still matters of a letter. */
+    /** Adds the part of a message that still matters. */
     private int putRest(int id, int reached) {
         if (!bounds.reduced()) {
             return put(id, reached);
@@ -386,7 +389,7 @@ final class Explorer {
         return isSpent ? reached : put(mail.rest(letter, receiver, isFragile()), reached);
     }
 
-    /** Puts a letter in its place, unless it is there. */
+    /** Inserts a message at its sorted position, unless it is already present. */
     private int put(int letter, int reached) {
         int at = reached;
         while (at > letters && next[at - 1] > letter) {
@@ -400,16 +403,16 @@ final class Explorer {
         return reached + 1;
     }
 
-    // ---- what must hold of all nodes together ----
+    // ---- cluster-wide invariants ----
 
-    /** Agreement, one value for each slot and ballot, and nothing is taken for chosen that no quorum has voted for. */
+    /** Checks agreement, one value per slot and ballot, and that no value is considered chosen without a quorum. */
     private void checkAgreement(int node, Outcome outcome) {
         for (Votes.Vote vote : outcome.votes()) {
             int at = votes + vote.slot() - 1;
             next[at] = history.with(next[at], node, vote);
         }
         for (int each = 1; !outcome.votes().isEmpty() && each <= bounds.slots(); each++) {
-            int slot = each; // in order: a choice may say who decides later
+            int slot = each; // in order, because a chosen value may determine the voters of later slots
             history.chosen(
                     next[votes + slot - 1],
                     voters -> deciders.choose(next, slot, voters),

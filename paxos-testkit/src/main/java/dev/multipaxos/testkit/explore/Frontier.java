@@ -2,7 +2,7 @@ package dev.multipaxos.testkit.explore;
 
 import java.util.ArrayDeque;
 
-/** States that wait for their turn, first in, first out, packed in about as many bytes as they have small numbers. */
+/** A FIFO queue of unexpanded states, varint-encoded at about one byte per small number. */
 final class Frontier {
 
     private static final int BLOCK_BYTES = 1 << 20;
@@ -24,7 +24,7 @@ final class Frontier {
         size++;
     }
 
-    /** Takes the oldest state out; says how many numbers it has. */
+    /** Removes the oldest state, copies it into the array, and returns its length. */
     int take(int[] state) {
         int length = get();
         for (int i = 0; i < length; i++) {

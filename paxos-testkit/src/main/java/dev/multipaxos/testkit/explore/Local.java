@@ -9,26 +9,26 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 
-/** A state of one node with a number, and what is asked of it often, laid out flat. Arrays are indexed by slot. */
+/** A numbered state of one node, with frequently used properties precomputed. Arrays are indexed by slot. */
 final class Local {
 
     final int id;
     final NodeState state;
     final int prospects;
-    final List<NodeState> variants = new ArrayList<>(); // others that the reduction takes for the same
+    final List<NodeState> variants = new ArrayList<>(); // other states that the reduction treats as equal
 
     final long promised;
     final long promisedOnDisk;
     final long ballot; // 0 unless it campaigns or leads
     final long base;
     final long chosenUpTo;
-    final long chosenUpToOnDisk; // where a restart begins
-    final long recordedUpTo; // the prefix that its disk knows to be chosen
+    final long chosenUpToOnDisk; // the chosen prefix that a restart begins with
+    final long recordedUpTo; // the prefix that its disk records as chosen
     final long[] votes;
-    final int[] chosen; // values by their numbers; 0 where no choice is known
-    final long nextRound; // where its next campaign begins; 0 if it does not campaign any more
+    final int[] chosen; // value ids; 0 where no chosen value is known
+    final long nextRound; // the round of its next campaign, or 0 if it never campaigns again
     final boolean mayPropose;
-    final boolean mayChange; // propose other members, who would decide within the slots
+    final boolean mayChange; // may propose a membership change that takes effect within the slot bound
     final boolean isLeader;
     final boolean hasProposedAll;
     final boolean waitsForDisk;
@@ -68,7 +68,10 @@ final class Local {
         unsynced = state.disk().unsynced().size();
     }
 
-    /** Whether the cluster can see no difference; a vote below the promise matters only to who still asks for promises. */
+    /**
+     * Returns whether the cluster cannot distinguish the two states. A vote below the promised ballot matters only
+     * while promises can still be requested.
+     */
     boolean looksLike(Local other) {
         for (int slot = 1; slot < votes.length; slot++) {
             if (vote(votes[slot]) != other.vote(other.votes[slot])) {
@@ -96,7 +99,7 @@ final class Local {
         return (prospects & (Essence.PROMISES | Essence.DISK)) != 0 || at == promised ? at : 0;
     }
 
-    /** Ballots as numbers in the same order. */
+    /** Encodes a ballot as a number, preserving order. */
     static long number(Ballot ballot) {
         return ballot.round() << 8 | ballot.node();
     }

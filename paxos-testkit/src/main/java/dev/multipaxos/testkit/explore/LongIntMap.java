@@ -1,10 +1,12 @@
 package dev.multipaxos.testkit.explore;
 
-/** From long to int, without boxes: open addressing, linear probing. Values are not negative; nothing is ever taken out. */
+/**
+ * A primitive long-to-int map with open addressing and linear probing. Values are non-negative and are never removed.
+ */
 final class LongIntMap {
 
     private long[] keys = new long[1 << 12];
-    private int[] values = new int[1 << 12]; // plus 1; 0 where there is nothing
+    private int[] values = new int[1 << 12]; // the value plus 1; 0 marks an empty entry
     private int size;
 
     /** {@return the value, or -1} */
@@ -17,7 +19,7 @@ final class LongIntMap {
         return -1;
     }
 
-    /** Puts a value under a key that has none. */
+    /** Inserts a value. The key must not be present. */
     void put(long key, int value) {
         if (++size > keys.length / 2) {
             grow();

@@ -13,12 +13,12 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Every message that was ever sent, with a number. The network is a set of them: each may arrive at any time, again, or never, which is
- * loss, delay, reordering and duplication at once, with nothing to count.
+ * Numbers every message that was ever sent. The network is a set of these messages, each of which may arrive at any
+ * time, repeatedly, or never. This models loss, delay, reordering and duplication without any counters.
  */
 final class Mail {
 
-    /** A message under way, laid out flat. */
+    /** A message in flight, with frequently used fields precomputed. */
     static final class Letter {
         final int id;
         final int from;
@@ -28,8 +28,8 @@ final class Mail {
         final int slot; // of an accept
         final long chosenUpTo; // of an accept or a heartbeat
         final boolean isPrepare;
-        final boolean isAnswer; // a promise or vote: matters once
-        int watermark; // of an accept: the heartbeat that says the same of what is chosen
+        final boolean isAnswer; // a promise or vote, which has an effect only once
+        int watermark; // for an accept: the id of the heartbeat with the same chosen prefix
 
         private Letter(int id, int from, int to, Message message) {
             this.id = id;
@@ -89,7 +89,7 @@ final class Mail {
         return byId.get(id);
     }
 
-    /** The letter that says this, the same one each time. */
+    /** Returns the interned instance for a message. */
     Letter letter(int from, int to, Message message) {
         Address address = new Address(from, to, message);
         Letter known = letters.get(address);
@@ -106,10 +106,10 @@ final class Mail {
     }
 
     /**
-     * Whether the network takes it. Pre-votes, heartbeat answers and {@code Holds} decide only about time, which passes as it
-     * likes here; catch-up is a step of its own. Rejections and heartbeats without news only make nodes give up, which they do when
-     * they like, or campaign in a higher round, which they may choose: the reduction leaves them out. A change of the members proposes
-     * something behind the last slot, too: that is lost.
+     * Returns whether the network carries a message. Pre-votes, heartbeat responses and {@code Holds} affect only
+     * timing, which is arbitrary here, and catch-up is a separate step. Rejections and heartbeats without new
+     * information only make nodes step down or campaign in a higher round. Nodes may do both at any time, so the
+     * reduction omits these messages. A membership change also causes proposals after the last slot, which are dropped.
      */
     boolean travels(Message message) {
         if (message instanceof Heartbeat heartbeat) {
@@ -122,7 +122,7 @@ final class Mail {
                 || (!bounds.reduced() && message instanceof Rejected);
     }
 
-    /** The prefix in a vote tells only whom one could ask for values; a vote for nothing says only that. */
+    /** Under reduction, clears the chosen prefix in a vote, which only indicates where values could be fetched. */
     Message canonical(Message message) {
         return bounds.reduced() && message instanceof Accepted accepted
                 ? new Accepted(accepted.ballot(), accepted.slots(), 0)
@@ -130,29 +130,28 @@ final class Mail {
     }
 
     /**
-     * Whether a message can never again have an effect that matters, in whatever order the rest arrives.
+     * Returns whether a message can never again have a relevant effect, in whatever order the other messages arrive.
      *
-     * @param letter the message
-     * @param sender its sender now
-     * @param receiver its receiver now
-     * @param fragile whether the receiver may still crash, so that only what is on its disk lasts
+     * @param sender the current state of the sender
+     * @param receiver the current state of the receiver
+     * @param fragile whether the receiver may still crash, so that only its durable state counts
      */
     boolean isDead(Letter letter, Local sender, Local receiver, boolean fragile) {
-        if (letter.isAnswer) { // a ballot that was given up is never taken up again
+        if (letter.isAnswer) { // an abandoned ballot is never resumed
             return receiver.ballot != letter.ballot;
         }
         long promised = fragile ? receiver.promisedOnDisk : receiver.promised;
         if (letter.ballot < promised) {
             return true;
         }
-        if (letter.isPrepare) { // who has promised can only answer again
+        if (letter.isPrepare) { // an acceptor that has promised can only repeat its response
             return letter.ballot == promised && (sender.ballot != letter.ballot || sender.hasProposedAll);
         }
         boolean told = letter.chosenUpTo <= (fragile ? receiver.chosenUpToOnDisk : receiver.chosenUpTo);
         return told && (letter.slot == 0 || isAnswered(letter, receiver, fragile));
     }
 
-    /** What is left of a message: of an {@code Accept} that was answered, the watermark. */
+    /** Returns the part of a message that still matters. For an acknowledged {@code Accept}, that is its watermark. */
     int rest(Letter letter, Local receiver, boolean fragile) {
         return letter.slot > 0 && letter.chosenUpTo > 0 && isAnswered(letter, receiver, fragile)
                 ? letter.watermark
@@ -160,8 +159,8 @@ final class Mail {
     }
 
     /**
-     * Whether a repeat could only repeat the answer. As long as the receiver may crash it can do more: with the votes it writes down
-     * what it knows to be chosen, and it may never have said a vote that its disk kept.
+     * Returns whether a duplicate could only repeat the response. While the receiver may crash, a duplicate can do
+     * more: the receiver records its chosen prefix along with votes, and may never have sent a vote that its disk kept.
      */
     private boolean isAnswered(Letter accept, Local receiver, boolean fragile) {
         return (accept.slot <= receiver.base || receiver.votes[accept.slot] == accept.ballot)

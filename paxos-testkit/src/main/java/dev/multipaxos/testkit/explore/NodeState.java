@@ -4,11 +4,9 @@ import dev.multipaxos.core.ReplicaState;
 import dev.multipaxos.runtime.loop.Driver;
 
 /**
- * One node between two turns, as a value.
+ * The state of one node between two turns, as an immutable value.
  *
- * @param node which one
- * @param replica the protocol
- * @param gate what waits for the disk
- * @param disk the disk
+ * @param replica the protocol state
+ * @param gate the messages that wait for the disk
  */
 record NodeState(int node, ReplicaState replica, Driver.Held gate, Disk disk) {}

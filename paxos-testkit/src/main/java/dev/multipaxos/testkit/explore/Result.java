@@ -5,18 +5,17 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How an exploration ended.
+ * The result of an exploration.
  *
- * @param bounds what was explored
- * @param finished whether every state within the bounds was seen; if not, it stopped at a limit or a violation
- * @param states how many different states were seen
- * @param transitions how many steps led from one of them to one of them
- * @param depth the length of the longest shortest way to a state
- * @param nodeStates how many states of single nodes they are put together from
- * @param nodeSteps how many pairs of such a state and an input the real code has run
- * @param nanos how long it took
- * @param violation what does not hold, or null
- * @param trace the shortest way there, step by step; empty without a violation
+ * @param finished whether every state within the bounds was visited; if not, a limit or a violation stopped it
+ * @param states the number of distinct states visited
+ * @param transitions the number of steps between those states
+ * @param depth the length of the longest shortest path to a state
+ * @param nodeStates the number of single-node states that the cluster states are composed of
+ * @param nodeSteps the number of pairs of node state and input that the real code has run
+ * @param nanos the elapsed time
+ * @param violation the violated invariant, or null
+ * @param trace the shortest path to the violation, step by step; empty if there is none
  */
 record Result(
         Bounds bounds,

@@ -1,24 +1,24 @@
 package dev.multipaxos.testkit.explore;
 
 /**
- * Who has campaigned in which round: a number in the row for each round, with a bit for each node.
+ * Tracks which nodes have campaigned in which round, as one bit mask per round in the state vector.
  *
- * <p>A node may campaign in any round above those that it knows of, because somebody may have told it of the ones below. Without the
- * reduction that is all. With it, each round is used once, rounds that are left out are those that somebody will still use, and node 2
- * campaigns only after node 1, and so on: other ways only give ballots other numbers, and proposers other names. Where members change, it
- * matters who is who.
+ * <p>A node may campaign in any round above those that it knows of, because it might have learned of the rounds in
+ * between. Without reduction, that is the only rule. With reduction, each round is used once, a round is skipped only
+ * if a node can still use it, and node 2 campaigns only after node 1, and so on. Other orders merely renumber ballots
+ * and rename proposers. If the membership changes, nodes are not interchangeable.
  */
 final class Rounds {
 
     private final Bounds bounds;
-    private final int from; // in the row
+    private final int from; // the start index in the state vector
 
     Rounds(Bounds bounds, int from) {
         this.bounds = bounds;
         this.from = from;
     }
 
-    /** The place in the row behind them. */
+    /** Returns the index in the state vector after the last round. */
     int end() {
         return from + bounds.ballots();
     }
@@ -35,7 +35,7 @@ final class Rounds {
         return campaigns < bounds.ballots();
     }
 
-    /** The last round, up to a limit, in which a node has campaigned; 0 if it has not. */
+    /** Returns the last round, up to a limit, in which a node has campaigned, or 0 if there is none. */
     long last(int[] row, int node, long limit) {
         long last = 0;
         for (int round = 1; round <= Math.min(limit, bounds.ballots()); round++) {
@@ -44,7 +44,7 @@ final class Rounds {
         return last;
     }
 
-    /** Whether it is a proposer's turn to campaign for the first time, or again. */
+    /** Returns whether the node is a proposer that is allowed to campaign now. */
     boolean isTurnOf(int[] row, int node) {
         return node <= bounds.proposers()
                 && (!bounds.reduced()
@@ -58,9 +58,9 @@ final class Rounds {
     }
 
     /**
-     * Whether each round that was left out can still be used.
+     * Returns whether every skipped round can still be used.
      *
-     * @param lowest the lowest round in which anybody may still campaign
+     * @param lowest the lowest round in which any node may still campaign
      */
     boolean mayFillGaps(int[] row, long lowest) {
         boolean isGap = false;

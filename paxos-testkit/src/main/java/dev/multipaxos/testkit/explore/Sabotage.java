@@ -3,28 +3,28 @@ package dev.multipaxos.testkit.explore;
 import dev.multipaxos.core.Configuration;
 import dev.multipaxos.core.Message;
 
-/** Where a test breaks a cluster on purpose, between the parts of a node, to see that the exploration finds it. */
+/** Hooks between the components of a node, where a test injects a bug to verify that the exploration finds it. */
 interface Sabotage {
 
-    /** Nothing is broken. */
+    /** Injects no bug. */
     Sabotage NONE = new Sabotage() {};
 
-    /** What a node is told of its cluster. */
+    /** Returns the cluster configuration that a node is given. */
     default Configuration configuration(int node, Configuration configuration) {
         return configuration;
     }
 
-    /** Whether the driver is told that a record is durable as soon as it was appended, whatever the disk does. */
+    /** Returns whether records are reported as durable as soon as they are appended, regardless of the disk. */
     default boolean answersBeforeDurable() {
         return false;
     }
 
-    /** Takes the place of a message that arrives. */
+    /** Returns the message to deliver in place of an arriving one. */
     default Message arrives(int from, int to, Message message) {
         return message;
     }
 
-    /** What a node that starts again finds on its disk. */
+    /** Returns the disk that a restarting node finds. */
     default Disk starts(Disk disk) {
         return disk;
     }

@@ -10,12 +10,14 @@ import dev.multipaxos.core.SlotRanges;
 import dev.multipaxos.core.Value;
 import org.jspecify.annotations.Nullable;
 
-/** What may never be false of one node ({@code docs/internals/protocol.md} §2); what concerns several is in {@link Explorer}. */
+/**
+ * The invariants of a single node ({@code docs/internals/protocol.md} §2). Cluster-wide ones are in {@link Explorer}.
+ */
 final class Safety {
 
     private Safety() {}
 
-    /** Durable before said: what a message promises for its sender is on the sender's disk when it leaves. */
+    /** Checks that the state a message commits its sender to is on the sender's disk when the message is sent. */
     static void checkDurable(int node, Message message, Durable disk) {
         if (message instanceof Message.Prepare prepare) {
             checkPromised(node, message, prepare.ballot(), disk);
@@ -51,7 +53,7 @@ final class Safety {
                     && vote.slot() <= promise.coveredTo()
                     && !vote.ballot().equals(Ballot.ZERO)
                     && vote.ballot()
-                            .isBelow(promise.ballot()); // at the ballot itself, it came after the promise was made
+                            .isBelow(promise.ballot()); // a vote at the ballot itself came after the promise
             check(
                     !asked || promise.entries().stream().anyMatch(told -> told.slot() == vote.slot()),
                     () -> "a promise tells every vote: node " + node + " says " + promise + ", and its disk " + disk);
@@ -71,7 +73,7 @@ final class Safety {
         return "durable before said: node " + node + " says " + message + ", but its disk " + disk;
     }
 
-    /** Promises only rise, over all lives; so do the ends of prefixes on the disk. */
+    /** Checks that the promised ballot and the chosen prefix on disk never decrease, even across restarts. */
     static void checkRises(NodeState before, NodeState after) {
         Durable was = before.disk().durable();
         Durable is = after.disk().durable();
@@ -80,14 +82,14 @@ final class Safety {
                 () -> "promises only rise: the disk of node " + before.node() + " was " + was + " and is " + is);
     }
 
-    /** Validity: a no-op, a change of the members, or what a client asked for in this very slot, at no later ballot than the vote. */
+    /** Checks validity: a value must be a no-op, a membership change, or a client's proposal for this same slot. */
     static void checkValid(int node, long slot, @Nullable Value value) {
         check(
                 value == null || !(value instanceof Value.Batch) || slotOf(value) == slot,
                 () -> "validity: node " + node + " has " + value + " in slot " + slot);
     }
 
-    /** Slots are told apart by what the values say, see {@link Steps}. */
+    /** Returns the slot encoded in a value. See {@link Steps}. */
     private static long slotOf(Value value) {
         String text = value instanceof Value.Batch batch ? batch.commands().toUtf8() : "";
         return text.matches("[0-9.]+/[0-9]+") ? Long.parseLong(text.substring(text.indexOf('/') + 1)) : -1;

@@ -22,12 +22,13 @@ import java.util.Map;
 import java.util.stream.IntStream;
 
 /**
- * What one node does with one input. The core is a function of state and input, so each pair of them is computed once, by the real
- * replica behind the real gate, and looked up ever after: a cluster's state is only the numbers of its nodes' states.
+ * Computes the transitions of a single node. The core is a function of state and input, so each pair is computed once,
+ * by the real replica and the real durability gate, and then cached. A cluster state therefore needs only the ids of
+ * its nodes' states.
  */
 final class Steps {
 
-    /** Inputs that are no messages; messages have the numbers of their letters. */
+    /** The first id of the inputs that are not messages. A message input has the id of its message. */
     private static final int NO_LETTER = 1 << 30;
 
     static final int PROPOSE = NO_LETTER;
@@ -35,12 +36,12 @@ final class Steps {
     static final int GIVE_UP = NO_LETTER + 2;
     static final int CHANGE = NO_LETTER + 3;
     static final int ASK = NO_LETTER + 4;
-    /** In this round. */
+    /** Add the round to get the input for a campaign in that round. */
     static final int CAMPAIGN = NO_LETTER + 5;
-    /** And so many of the unsynced records are kept. */
+    /** Add the number of surviving unsynced records to get the input for a crash. */
     static final int CRASH = CAMPAIGN + 1 + Bounds.BALLOTS_MAX;
 
-    /** What an input leads to: the node's next state, and the letters it sends. */
+    /** The result of an input: the node's next state and the messages that it sends. */
     static final class Outcome {
         private final Local after;
         private final int[] sent; // ascending
@@ -52,7 +53,7 @@ final class Steps {
             this.votes = votes;
         }
 
-        /** Votes that became durable in it. */
+        /** Returns the votes that became durable in this step. */
         List<Votes.Vote> votes() {
             return votes;
         }
@@ -78,7 +79,7 @@ final class Steps {
         }
     }
 
-    private static final int TICKS_MAX = 20; // until the most patient node campaigns
+    private static final int TICKS_MAX = 20; // enough for the node with the longest election timeout to campaign
     private static final int VARIANTS_MAX = 2;
 
     private final Bounds bounds;
@@ -86,12 +87,12 @@ final class Steps {
     private final Mail mail;
     private final Values values;
     private final Parameters parameters;
-    private final Configuration configuration; // of the founders
+    private final Configuration configuration; // the initial configuration
     private final Value.Reconfigure wanted;
     private final Map<Object, Local> locals = new HashMap<>();
     private final List<Local> byId = new ArrayList<>();
     private final LongIntMap known = new LongIntMap();
-    private final LongIntMap others = new LongIntMap(); // the same with fewer prospects
+    private final LongIntMap others = new LongIntMap(); // maps a state to its equivalent with fewer prospects
     private final List<Outcome> outcomes = new ArrayList<>();
 
     Steps(Bounds bounds, Sabotage sabotage, Mail mail, Values values) {
@@ -126,14 +127,14 @@ final class Steps {
         return byId.get(id);
     }
 
-    /** A node that has never run. */
+    /** Returns the state of a node that has never run. */
     Local first(int node) {
         Replica replica = new Replica(node, configurationOf(node), parameters, Durable.EMPTY);
         Turn turn = turn(new NodeState(node, replica.state(), Driver.Held.NOTHING, Disk.EMPTY), replica);
         return local(meetAll(turn).after(), Essence.ALL);
     }
 
-    /** Nodes that are no members are known, and never forgotten. */
+    /** Makes all nodes known, including non-members, so that none is ever forgotten. */
     private Turn meetAll(Turn turn) {
         for (int node = 1; bounds.change() != null && node <= bounds.acceptors(); node++) {
             turn.take(new Input.Met(node, 0));
@@ -141,7 +142,7 @@ final class Steps {
         return turn;
     }
 
-    /** The same node, when less can happen to it. */
+    /** Returns the same node state under fewer prospects. */
     Local with(Local local, int prospects) {
         if (local.prospects == prospects) {
             return local;
@@ -155,7 +156,7 @@ final class Steps {
         return byId.get(at);
     }
 
-    /** What a node does with an input. */
+    /** Returns the cached or newly computed result of an input. */
     Outcome outcome(Local local, int input) {
         long key = (long) local.id << 32 | input;
         int at = known.get(key);
@@ -167,12 +168,12 @@ final class Steps {
         return outcomes.get(at);
     }
 
-    /** Whether an answer that is under way says nothing new any more. */
+    /** Returns whether a response in flight would no longer change its receiver. */
     boolean isNoNews(Local receiver, int answer) {
         try {
             return outcome(receiver, answer).changesNothing(receiver);
         } catch (Broken | InvariantViolation e) {
-            return false; // its arrival will tell
+            return false; // the violation is reported when the message is delivered
         }
     }
 
@@ -249,9 +250,9 @@ final class Steps {
     }
 
     /**
-     * It hears that others have promised all that is below this round, if it did not know. Then time passes until it campaigns, and
-     * every pre-vote is granted: that is the worst that clocks and {@code Election} can do. What it says on the way, as a leader that
-     * is not heard any more, is lost.
+     * Makes a node campaign in a round. If necessary, it first learns that others have promised the previous round.
+     * Then time passes until it campaigns, and every pre-vote is granted, which is the worst case for clocks and {@code
+     * Election}. Messages that it sends meanwhile, as an isolated leader, are lost.
      */
     private Turn campaign(NodeState state, long round) {
         if (round == nextRound(state)) {
@@ -279,10 +280,10 @@ final class Steps {
                 return turn;
             }
         }
-        return turn; // it never does: a leader that is a quorum alone
+        return turn; // a leader that is a quorum by itself never campaigns
     }
 
-    /** It hears of a higher ballot in the same round. */
+    /** Makes a node learn of a higher ballot in the same round. */
     private Turn giveUp(NodeState state) {
         Turn turn = turn(state);
         Ballot higher = new Ballot(turn.replica().ballot().round(), bounds.acceptors() + 1);
@@ -290,7 +291,7 @@ final class Steps {
         return turn;
     }
 
-    /** The round in which a node campaigns if it hears nothing any more; 0 if it never does. */
+    /** Returns the round in which a node campaigns if it receives no more messages, or 0 if it never does. */
     private long nextRound(NodeState state) {
         if (state.node() > bounds.proposers()) {
             return 0;
@@ -301,7 +302,7 @@ final class Steps {
             campaign(turn);
             return isCampaigning(turn, old) ? turn.replica().ballot().round() : 0;
         } catch (Broken e) {
-            return turn(state).replica().promised().round() + 1; // the campaign itself will tell
+            return turn(state).replica().promised().round() + 1; // the campaign step reports the violation
         }
     }
 
@@ -310,7 +311,7 @@ final class Steps {
         return !ballot.equals(Ballot.ZERO) && !ballot.equals(old);
     }
 
-    /** A value that tells where it was proposed: whatever is mixed up shows. */
+    /** Proposes a value that encodes its ballot and slot, so that any mix-up is visible. */
     private Turn propose(NodeState state) {
         Turn turn = turn(state);
         Replica replica = turn.replica();
@@ -319,14 +320,14 @@ final class Steps {
         return turn;
     }
 
-    /** Whoever is ready. */
+    /** Proposes the membership change, regardless of which nodes are ready. */
     private Turn change(NodeState state) {
         Turn turn = turn(state);
         turn.take(new Input.Propose(wanted));
         return turn;
     }
 
-    /** What a leader asks with its next heartbeat. That time has passed is forgotten. */
+    /** Sends the prepares that a leader would send with its next heartbeat, without keeping the elapsed time. */
     private Turn ask(NodeState state) {
         Turn later = turn(state);
         later.take(new Input.Tick());
@@ -350,7 +351,7 @@ final class Steps {
         check(replica.ballot().equals(Ballot.ZERO), () -> "node " + state.node() + " takes its old ballot up again");
         Turn turn = turn(new NodeState(state.node(), replica.state(), Driver.Held.NOTHING, disk), replica);
         turn.addVotes(state.disk().unsynced().subList(0, kept));
-        turn.end(); // what the disk says of choices above its prefix may complete it
+        turn.end(); // chosen slots recorded above the prefix may extend it
         return turn;
     }
 
@@ -380,9 +381,9 @@ final class Steps {
         check(variant.looksLike(known), () -> "the reduction: " + variant.state + " does not look like " + known.state);
     }
 
-    // ---- what the reduction, and any model checker, relies on ----
+    // ---- assumptions of the reduction and of any model checker ----
 
-    /** A state can be restored, and its durable part is what the journal says. */
+    /** Checks that a state can be restored, and that its durable part matches the journal. */
     private void checkState(NodeState state, Replica replica) {
         check(
                 replica.state().equals(state.replica()),
@@ -404,8 +405,8 @@ final class Steps {
     }
 
     /**
-     * The same state and input have the same outcome; a repeated message leaves the state equal; and states that the reduction takes
-     * for the same do the same.
+     * Checks that the same state and input give the same outcome, that a duplicate message leaves the state unchanged,
+     * and that states which the reduction treats as equal behave the same.
      */
     private void checkFunction(Local local, int input, Turn turn, Outcome outcome) {
         NodeState after = turn.after();
@@ -428,7 +429,7 @@ final class Steps {
         }
     }
 
-    /** An input, for people. */
+    /** Returns a human-readable description of an input. */
     String describe(int input) {
         if (input < NO_LETTER) {
             return mail.letter(input).toString();

@@ -13,10 +13,13 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The real replica behind the real gate, put back to a state for one turn. Whatever leaves is compared with the disk at once. */
+/**
+ * The real replica and durability gate, restored to a given state for one turn. Every outgoing message is immediately
+ * checked against the disk.
+ */
 final class Turn implements Driver.Journal, Driver.Network, Driver.Application {
 
-    /** A message that left. */
+    /** A message that was sent. */
     record Sent(int to, Message message) {}
 
     private final NodeState before;
@@ -28,8 +31,8 @@ final class Turn implements Driver.Journal, Driver.Network, Driver.Application {
     private final ArrayDeque<Input> readBack = new ArrayDeque<>();
     private Disk disk;
     private long executed;
-    private long appended; // as the driver counts: from the last durable record before this turn
-    private long synced; // of them, those on the disk
+    private long appended; // counted like the driver, from the last durable record before this turn
+    private long synced; // the number of those records that are on disk
 
     Turn(NodeState before, Replica replica, boolean durableAtOnce, boolean answersBeforeDurable) {
         this.before = before;
@@ -63,7 +66,7 @@ final class Turn implements Driver.Journal, Driver.Network, Driver.Application {
         }
     }
 
-    /** One input, and the end of its turn. */
+    /** Handles one input and ends the turn. */
     void take(Input input) {
         driver.handle(input);
         driver.endTurn();
@@ -73,12 +76,12 @@ final class Turn implements Driver.Journal, Driver.Network, Driver.Application {
         }
     }
 
-    /** No input. */
+    /** Ends a turn without an input. */
     void end() {
         driver.endTurn();
     }
 
-    /** The disk did what it was asked for. */
+    /** Completes the pending sync. */
     void sync() {
         long ticket = before.gate().syncing();
         reached(ticket);

@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Every value that was ever voted for, with a number; 0 is none. */
+/** Assigns an id to every value that was ever voted for. Id 0 means no value. */
 final class Values {
 
     private final List<@Nullable Value> byNumber = new ArrayList<>();

@@ -5,12 +5,13 @@ import java.util.Collections;
 import java.util.List;
 
 /**
- * The states seen so far, each as a hash of 64 bits with that of the state it was first reached from. Two of <i>n</i> states have the
- * same hash, so that one is not explored, with a probability of about n² / 2⁶⁵: 3 in a million for ten million states.
+ * The visited states, each stored as a 64-bit hash together with the hash of the state it was first reached from. A
+ * collision leaves a state unexplored. Among <i>n</i> states its probability is about n² / 2⁶⁵, or 3 in a million for
+ * ten million states.
  */
 final class Visited {
 
-    private static final int SEGMENTS = 256; // so that only a small part is copied when one has to grow
+    private static final int SEGMENTS = 256; // so that growing copies only a small part of the table
 
     private final long[][] hashes = new long[SEGMENTS][512]; // 0: free
     private final long[][] parents = new long[SEGMENTS][512];
@@ -21,7 +22,7 @@ final class Visited {
         return size;
     }
 
-    /** Adds a state; says whether it is new. */
+    /** Adds a state and returns whether it is new. */
     boolean add(long hash, long parent) {
         int segment = (int) (hash >>> 56);
         int at = find(hashes[segment], hash);
@@ -39,7 +40,7 @@ final class Visited {
         return true;
     }
 
-    /** {@return the hashes of the states on the way to this one, the first state first} */
+    /** {@return the hashes of the states on the path to this one, starting with the initial state} */
     List<Long> path(long hash) {
         List<Long> path = new ArrayList<>();
         for (long at = hash; at != 0; ) {

@@ -10,16 +10,17 @@ import java.util.function.IntConsumer;
 import java.util.function.IntPredicate;
 
 /**
- * The votes that ever became durable in one slot, on whatever disks, also those that later ones replaced: a value is chosen once a
- * quorum <i>has voted</i> for it at one ballot. Sets of votes have numbers; 0 is the empty one. Forgotten are votes that cannot become
- * news: for what is chosen already, and at ballots that too many nodes have promised never to vote at again.
+ * The votes that ever became durable in one slot on any disk, including those later replaced, because a value is chosen
+ * once a quorum <i>has voted</i> for it at one ballot. Sets of votes have ids, and 0 is the empty set. Votes that can
+ * no longer matter are dropped: those for the value already chosen, and those at ballots that too many nodes have
+ * promised not to vote at.
  */
 final class Votes {
 
-    /** A vote of one node; the value by its number. */
+    /** A vote of one node, with the id of its value. */
     record Vote(int slot, long ballot, int value) {}
 
-    /** All votes of one ballot; a bit for each node. */
+    /** All votes at one ballot, with a bit for each node. */
     private record Tally(long ballot, int value, int voters) {}
 
     private final Values values;
@@ -30,7 +31,7 @@ final class Votes {
         this.values = values;
     }
 
-    /** {@return the number of the set with one more vote} */
+    /** {@return the id of the set with one more vote} */
     int with(int set, int node, Vote vote) {
         List<Tally> more = new ArrayList<>();
         int voters = 1 << node;
@@ -51,7 +52,7 @@ final class Votes {
         return number(more);
     }
 
-    /** Tells the values that a quorum has voted for at one ballot. */
+    /** Reports each value that a quorum has voted for at one ballot. */
     void chosen(int set, IntPredicate isQuorum, IntConsumer value) {
         for (Tally tally : sets.get(set)) {
             if (isQuorum.test(tally.voters())) {
@@ -61,11 +62,11 @@ final class Votes {
     }
 
     /**
-     * Forgets what cannot become news.
+     * Drops the votes that can no longer matter.
      *
-     * @param choice the value that is chosen, or 0
-     * @param promised for each node, from 1 on, the ballot that its disk promises
-     * @param mayChoose whether some nodes may turn out to be a quorum
+     * @param choice the chosen value, or 0
+     * @param promised the durably promised ballot of each node, indexed from 1
+     * @param mayChoose tests whether a set of nodes could be a quorum
      */
     int without(int set, int choice, long[] promised, IntPredicate mayChoose) {
         List<Tally> tallies = sets.get(set);

@@ -1,4 +1,4 @@
-/** Every state that a small cluster can reach, one by one: {@link dev.multipaxos.testkit.explore.Explore}. */
+/** A model checker for small clusters. See {@link dev.multipaxos.testkit.explore.Explore}. */
 @NullMarked
 package dev.multipaxos.testkit.explore;
 
