@@ -52,8 +52,7 @@ final class Safety {
             boolean asked = vote.slot() >= Math.max(promise.coveredFrom(), promise.chosenUpTo() + 1)
                     && vote.slot() <= promise.coveredTo()
                     && !vote.ballot().equals(Ballot.ZERO)
-                    && vote.ballot()
-                            .isBelow(promise.ballot()); // a vote at the ballot itself came after the promise
+                    && vote.ballot().isBelow(promise.ballot()); // a vote at the ballot itself came after the promise
             check(
                     !asked || promise.entries().stream().anyMatch(told -> told.slot() == vote.slot()),
                     () -> "a promise tells every vote: node " + node + " says " + promise + ", and its disk " + disk);

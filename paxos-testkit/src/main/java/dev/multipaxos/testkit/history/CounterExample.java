@@ -29,8 +29,7 @@ final class CounterExample<S extends @Nullable Object, C, R extends @Nullable Ob
     private final List<Operation<C, R>> all; // those invoked before the last return of a blamed operation
     private final long end;
     private long stepsLeft;
-    private boolean
-            wereExecuted; // Whether the proof had to assume that the excused operations were executed.
+    private boolean wereExecuted; // Whether the proof had to assume that the excused operations were executed.
 
     /** The operations belong to one partition, and no order gets past the return at {@code end}. */
     CounterExample(

@@ -37,12 +37,12 @@ public sealed interface Step<K, V> {
     }
 
     /**
-     * Adds to the end of a list.
+     * An append to the end of a list.
      *
      * @param key the list
-     * @param element what is added
-     * @param <K> keys
-     * @param <V> elements
+     * @param element the appended element
+     * @param <K> the key type
+     * @param <V> the element type
      */
     record Append<K, V>(K key, V element) implements Step<K, V> {
         /** Rejects null arguments. */
@@ -79,12 +79,12 @@ public sealed interface Step<K, V> {
     }
 
     /**
-     * Writes or deletes a register.
+     * A write or deletion of a register.
      *
      * @param key the register
-     * @param value what it holds afterwards; null deletes it
-     * @param <K> keys
-     * @param <V> values
+     * @param value the new value, or null to delete the register
+     * @param <K> the key type
+     * @param <V> the value type
      */
     record Write<K, V>(K key, @Nullable V value) implements Step<K, V> {
         /** Rejects a null key. */

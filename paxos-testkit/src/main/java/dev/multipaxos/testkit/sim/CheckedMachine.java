@@ -154,7 +154,8 @@ final class CheckedMachine<C, R extends @Nullable Object> implements StateMachin
     }
 
     /**
-     * Ends a snapshot test. Only a non-durable state machine is replaced by the restored one, which has another store.
+     * Ends a snapshot test. A non-durable state machine is replaced by the restored one. A durable one is not, because
+     * the restored one has a different store.
      */
     private void finish(SnapshotTrial<C, R> over) {
         if (store == null && !(inner instanceof Detached)) {

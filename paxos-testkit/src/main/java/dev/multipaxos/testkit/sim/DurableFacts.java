@@ -38,7 +38,7 @@ final class DurableFacts {
     private long installed; // the highest snapshot slot that the journal records as installed
     private long trimmedUpTo; // the durable trim point
     private long trimsUpTo; // the requested trim point, which may be higher
-    private int restated; // among this many first records, those that touch no slot were rewritten
+    private int restated; // records before this index that touch no slot were rewritten
     private final Map<Integer, Pinned> pinned =
             new TreeMap<>(); // The latest run of each peer that the journal records.
     private final BitSet valued = new BitSet(); // by slot: the journal has a value, or had one in this run
@@ -217,7 +217,7 @@ final class DurableFacts {
         return first > 0;
     }
 
-    /** {@return the first slot up to this one of which the disk has neither a value nor a snapshot; 0 if there is none} */
+    /** {@return the first slot up to the given one with neither a value nor a snapshot on disk, or 0 if none} */
     long firstMissing(long upTo) {
         int slot = valued.nextClearBit((int) Math.min(snapshots.upTo(), upTo) + 1);
         return slot <= upTo ? slot : 0;
