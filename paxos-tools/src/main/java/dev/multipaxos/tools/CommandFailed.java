@@ -9,19 +9,19 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
 
 /**
- * Ends a command. Its message is all that people see: what happened, which option or file, and what to do now; an empty
- * one is not printed.
+ * Aborts a command. The user sees only the message, so it states what happened, which option or file is affected and
+ * what to do. An empty message is not printed.
  */
 final class CommandFailed extends RuntimeException {
     private static final long serialVersionUID = 1;
 
-    /** Something is missing or damaged, cannot be read or written, or was refused. */
+    /** Data is missing or corrupt, an I/O operation failed, or a request was refused. */
     static final int FAILED = 1;
 
-    /** The command line or a file of settings is wrong, or a directory cannot be used. */
+    /** The command line or a settings file is invalid, or a directory cannot be used. */
     static final int USAGE = 2;
 
-    /** No member could be asked, or it is not known what came of it. */
+    /** No member was reachable, or the outcome is unknown. */
     static final int UNAVAILABLE = 3;
 
     private final int exitCode;
@@ -31,7 +31,7 @@ final class CommandFailed extends RuntimeException {
         this.exitCode = exitCode;
     }
 
-    /** {@return what a failure means for people, and for the exit code} */
+    /** {@return the user-facing message and exit code for a failure} */
     static CommandFailed of(Throwable failure) {
         Throwable cause = failure.getCause();
         boolean isShell = failure instanceof CompletionException
@@ -51,7 +51,7 @@ final class CommandFailed extends RuntimeException {
         return new CommandFailed(FAILED, "this should not happen: " + failure);
     }
 
-    /** {@return what a failure of a file means; Java has little more than the file's name in some messages} */
+    /** {@return a readable message for an I/O failure} Some of Java's messages contain only the file name. */
     static String text(IOException failure) {
         if (failure instanceof NoSuchFileException) {
             return "there is no " + failure.getMessage();

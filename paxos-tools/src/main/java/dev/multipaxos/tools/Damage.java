@@ -5,11 +5,11 @@ import java.io.IOException;
 import java.util.List;
 
 /**
- * Something that is not as it was written.
+ * A corruption found in a file.
  *
- * @param file where
- * @param offset where in that
- * @param what what is wrong
+ * @param file the file's name
+ * @param offset the byte offset in the file
+ * @param what a description of the corruption
  */
 record Damage(String file, long offset, String what) {
 

@@ -40,7 +40,7 @@ final class DumpCommand extends DirectoryCommand {
     @Option(names = "--values", description = "print the values, in hexadecimal digits, not only their sizes")
     private boolean values;
 
-    /** Made by picocli. */
+    /** Instantiated by picocli. */
     DumpCommand() {}
 
     @Override
@@ -115,7 +115,7 @@ final class DumpCommand extends DirectoryCommand {
         }
 
         private boolean isLeftOut(int id, long slotFrom, long slotTo) {
-            if (out.checkError()) { // such as head, which has seen enough of a large journal
+            if (out.checkError()) { // the reader closed the pipe, as head does on a large journal
                 throw new CommandFailed(CommandFailed.FAILED, "");
             }
             return (group != 0 && id != group) || slotTo < from || slotFrom > to;

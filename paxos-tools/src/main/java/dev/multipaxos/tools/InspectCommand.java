@@ -23,7 +23,7 @@ import picocli.CommandLine.Command;
         footer = {"", "Example: ${ROOT-COMMAND-NAME} inspect /var/lib/paxos"})
 final class InspectCommand extends DirectoryCommand {
 
-    /** Made by picocli. */
+    /** Instantiated by picocli. */
     InspectCommand() {}
 
     @Override
@@ -38,7 +38,7 @@ final class InspectCommand extends DirectoryCommand {
         return summary.damage().isEmpty() ? 0 : 1;
     }
 
-    // ---- for people ----
+    // ---- text output ----
 
     private void print(PrintWriter out, Summary summary) {
         Identity identity = summary.identity();
@@ -101,7 +101,7 @@ final class InspectCommand extends DirectoryCommand {
         return to == 0 ? "" : ", slots " + from + " to " + to;
     }
 
-    // ---- for programs ----
+    // ---- JSON output ----
 
     private void write(JsonGenerator json, Summary summary) throws IOException {
         json.writeStartObject();

@@ -3,8 +3,8 @@ package dev.multipaxos.tools;
 import picocli.CommandLine.Command;
 
 /**
- * The command {@code bin/paxos-log}: the part of {@link Paxos} that reads directories, under the name that it had
- * first.
+ * The command {@code bin/paxos-log}: the subcommands of {@link Paxos} that read directories, under their original
+ * program name.
  */
 @Command(
         name = "paxos-log",
@@ -19,13 +19,13 @@ import picocli.CommandLine.Command;
         })
 public final class PaxosLog extends Program {
 
-    /** Made by {@link #main}. */
+    /** Instantiated by {@link #main}. */
     PaxosLog() {}
 
     /**
-     * Runs the command and ends the process.
+     * Runs the command and exits the process.
      *
-     * @param arguments as {@code --help} says
+     * @param arguments the command line, as described by {@code --help}
      */
     public static void main(String[] arguments) {
         run(new PaxosLog(), arguments);

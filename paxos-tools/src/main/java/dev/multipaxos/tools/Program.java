@@ -14,8 +14,8 @@ import picocli.CommandLine.ScopeType;
 import picocli.CommandLine.Spec;
 import picocli.CommandLine.UnmatchedArgumentException;
 
-/** What the programs have in common: each is nothing but its commands, and says in one line what went wrong. */
-@SuppressWarnings({"UnusedVariable", "NullAway.Init"}) // picocli sets the fields, and looks at the options
+/** The base class of the programs. Each consists only of subcommands and reports a failure in one line. */
+@SuppressWarnings({"UnusedVariable", "NullAway.Init"}) // picocli sets the fields and reads the options
 abstract class Program implements Runnable {
 
     @Option(
@@ -41,10 +41,9 @@ abstract class Program implements Runnable {
                 "say which command: " + String.join(", ", spec.subcommands().keySet()) + "; --help tells all");
     }
 
-    /** Runs a program and ends the process. */
+    /** Runs a program and exits the process. */
     static void run(Program program, String[] arguments) {
-        // A library that logs finds no logger here, which is meant: what people must know is in the message of a
-        // failure.
+        // There is deliberately no logging backend. The failure message contains everything that the user needs.
         System.setProperty("slf4j.internal.verbosity", "ERROR");
         PrintWriter out = new PrintWriter(System.out, true, StandardCharsets.UTF_8);
         PrintWriter err = new PrintWriter(System.err, true, StandardCharsets.UTF_8);
@@ -68,7 +67,7 @@ abstract class Program implements Runnable {
                 .setExecutionExceptionHandler(failed);
     }
 
-    /** Our own messages say what to do. */
+    /** {@return a hint for picocli's own errors} This program's messages already state what to do. */
     private static String advice(ParameterException failure) {
         if (failure.getClass() == ParameterException.class) {
             return "";
@@ -85,7 +84,7 @@ abstract class Program implements Runnable {
         }
     }
 
-    /** Knows the version from the jar. */
+    /** Reads the version from the jar. */
     static final class Version implements IVersionProvider {
         @Override
         public String[] getVersion() {

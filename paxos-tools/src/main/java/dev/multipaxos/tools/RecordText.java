@@ -13,13 +13,13 @@ import dev.multipaxos.wire.WireException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A record of the journal in words.
+ * A readable form of a journal record.
  *
- * @param kind its kind, as the protocol calls it
- * @param detail what it says besides slot and value; empty if nothing
- * @param value the commands of its value, or the content of a snapshot; null if it has none
- * @param chosenUpTo the prefix that it says is chosen; -1 if it says nothing of that
- * @param pinned the peer that it pins; null if it pins none
+ * @param kind the protocol's name for the record kind
+ * @param detail the fields other than slot and value, or an empty string
+ * @param value the commands of the value or the content of a snapshot, or null if there is none
+ * @param chosenUpTo the end of the prefix that the record marks as chosen, or -1 if it marks none
+ * @param pinned the peer whose storage id the record pins, or null
  */
 record RecordText(
         String kind,

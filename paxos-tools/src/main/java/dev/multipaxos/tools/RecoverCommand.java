@@ -38,7 +38,7 @@ final class RecoverCommand implements Callable<Integer> {
             description = "the directories of members that are left, of nodes that are stopped")
     private List<String> directories;
 
-    /** Made by picocli. */
+    /** Instantiated by picocli. */
     RecoverCommand() {}
 
     @Override

@@ -12,28 +12,27 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** What is in a directory, added up. */
+/** Aggregates the contents of a storage directory. */
 final class Summary implements DirectoryVisitor {
 
     /**
-     * Whose it is.
+     * The owner of the directory.
      *
-     * @param node the node
-     * @param storageId its storage
-     * @param founding what the cluster was founded with; null if it cannot be understood
+     * @param node the node id
+     * @param storageId the storage id
+     * @param founding the cluster's bootstrap configuration, or null if it cannot be decoded
      */
     record Identity(int node, long storageId, @Nullable FoundingRecord founding) {}
 
     /**
-     * What it should hold.
+     * The contents of the manifest.
      *
-     * @param bootCount how often it was opened
+     * @param bootCount the number of times the storage was opened
      * @param durable a journal position below which everything was durable
      * @param segments the files of the journal
      */
     record Listed(long bootCount, long durable, List<String> segments) {}
 
-    /** A segment. */
     static final class Segment {
         final String file;
         final int bytes;
@@ -54,7 +53,6 @@ final class Summary implements DirectoryVisitor {
         }
     }
 
-    /** A group. */
     static final class Group {
         long promisedRound;
         int promisedNode;
@@ -77,7 +75,7 @@ final class Summary implements DirectoryVisitor {
     record Snapshot(String file, int group, long slot, long bytes) {}
 
     /**
-     * Another file.
+     * A file that is neither a segment nor a snapshot.
      *
      * @param file its name
      * @param bytes its size
@@ -234,7 +232,7 @@ final class Summary implements DirectoryVisitor {
         return others;
     }
 
-    /** {@return the files that need a key, by its id} */
+    /** {@return the encrypted files by key id} */
     SortedMap<String, List<String>> keys() {
         return keys;
     }
@@ -243,7 +241,7 @@ final class Summary implements DirectoryVisitor {
         return damage;
     }
 
-    /** {@return the highest journal position that anything says was durable} */
+    /** {@return the highest journal position that is recorded anywhere as durable} */
     long mark() {
         return mark;
     }

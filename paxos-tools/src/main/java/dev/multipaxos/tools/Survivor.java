@@ -21,7 +21,7 @@ import java.util.HashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** What the directory of a member still holds. Reads, and changes nothing. */
+/** Scans the directory of a surviving member without modifying it. */
 final class Survivor implements DirectoryVisitor {
     private final Path directory;
     private int node;
@@ -35,7 +35,7 @@ final class Survivor implements DirectoryVisitor {
     private long storageId;
     private long snapshotSlot;
     private SlotRanges readable = SlotRanges.EMPTY;
-    private final Map<Integer, Long> peers = new HashMap<>(); // the storage by which it knows each other node
+    private final Map<Integer, Long> peers = new HashMap<>(); // the pinned storage id of each peer
 
     private Survivor(Path directory) {
         this.directory = directory;
@@ -129,14 +129,17 @@ final class Survivor implements DirectoryVisitor {
         return node;
     }
 
-    /** {@return whether the two cannot be members of one cluster} Clusters that were bootstrapped alike have other storages. */
+    /**
+     * {@return whether the two cannot be members of one cluster} Clusters that were bootstrapped with the same
+     * configuration differ in their storage ids.
+     */
     boolean isOfOtherClusterThan(Survivor other) {
         return cluster != other.cluster
                 || peers.getOrDefault(other.node, other.storageId) != other.storageId
                 || other.peers.getOrDefault(node, storageId) != storageId;
     }
 
-    /** {@return the last slot before the first gap that damage has left} */
+    /** {@return the last slot before the first gap caused by corruption} */
     private long restorableUpTo() {
         long slot = damaged == 0 ? end() : snapshotSlot;
         while (readable.containsAll(slot + 1, slot + 1)) {
@@ -145,7 +148,7 @@ final class Survivor implements DirectoryVisitor {
         return slot;
     }
 
-    /** {@return the last slot of which it knows anything} */
+    /** {@return the highest slot that this member has accepted or knows to be chosen} */
     long end() {
         return Math.max(chosenUpTo, votedUpTo);
     }
@@ -163,9 +166,9 @@ final class Survivor implements DirectoryVisitor {
     }
 
     /**
-     * {@return whether it is the better one to go on with} Who knows more to be chosen than the other has seen has
-     * more. Otherwise the votes at the higher ballot count, since its leader has proposed again whatever may have been
-     * chosen before.
+     * {@return whether this member is the better source for recovery} A member wins if its chosen prefix covers all
+     * slots that the other has seen. Otherwise the votes at the higher ballot win, because that ballot's leader has
+     * proposed again every value that may have been chosen earlier.
      */
     boolean isBetterThan(Survivor other) {
         long restorable = restorableUpTo();

@@ -1,4 +1,4 @@
-/** The command {@code paxos}, for those who operate a cluster. */
+/** The {@code paxos} command for cluster operators. */
 @NullMarked
 package dev.multipaxos.tools;
 

@@ -16,24 +16,24 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The connections that others dialled. Its methods are called by every event loop, and by the thread that sends. */
-@SuppressWarnings("FutureReturnValueIgnored") // what fails closes the channel, and that is heard
+/** Tracks the inbound connections. Its methods are called by every event loop and by the sending thread. */
+@SuppressWarnings("FutureReturnValueIgnored") // A failed operation closes the channel, and the close is handled.
 final class Accepted extends ChannelInitializer<Channel> {
 
     private static final Logger LOG = LoggerFactory.getLogger(Accepted.class);
 
-    /** The most connections that are not admitted yet; more come only from someone who means harm. */
+    /** The maximum number of connections with an unfinished handshake. Only an attacker would open more. */
     private static final int GREETING_MAX = 1_024;
 
-    /** A node, and what it sends on one of its connections. */
+    /** Identifies a peer connection by the node and the kind of hello frame that opened it. */
     record Sender(int node, byte hello) {}
 
     private final NettyOptions options;
     private final Receiver receiver;
     private final int frameBytesMax;
     private final Complaints complaints;
-    private final @Nullable Certificates certificates; // null: without TLS
-    private final @Nullable Authorizer authorizer; // null: clients may do everything
+    private final @Nullable Certificates certificates; // null if TLS is off
+    private final @Nullable Authorizer authorizer; // null if clients may do everything
     private final IntConsumer onPeerAdmitted;
 
     private final Set<Channel> open = ConcurrentHashMap.newKeySet();
@@ -65,7 +65,7 @@ final class Accepted extends ChannelInitializer<Channel> {
     protected void initChannel(Channel channel) {
         open.add(channel);
         channel.closeFuture().addListener(ended -> open.remove(channel));
-        if (closed) { // asked after the addition, so that closeAll finds the channel or we find this
+        if (closed) { // Checked after the add, so either closeAll sees the channel or this thread sees the flag.
             channel.close();
         } else if (greetingCount.incrementAndGet() > GREETING_MAX) {
             greetingCount.decrementAndGet();
@@ -80,7 +80,7 @@ final class Accepted extends ChannelInitializer<Channel> {
         }
     }
 
-    /** Registers a node's connection. An older one of the same node and kind is closed: it may be half dead. */
+    /** Registers a peer connection and closes an older one of the same node and kind, which may be half-open. */
     void admitPeer(Sender sender, AcceptedConnection connection) {
         greetingCount.decrementAndGet();
         AcceptedConnection older = peers.put(sender, connection);
@@ -90,7 +90,7 @@ final class Accepted extends ChannelInitializer<Channel> {
         onPeerAdmitted.accept(sender.node());
     }
 
-    /** {@return the number of a new client, or 0 if there are too many} */
+    /** {@return the id of the new client, or 0 if the client limit is reached} */
     long admitClient(AcceptedConnection connection) {
         if (clientCount.incrementAndGet() > options.clientConnectionsMax()) {
             clientCount.decrementAndGet();
@@ -102,7 +102,7 @@ final class Accepted extends ChannelInitializer<Channel> {
         return id;
     }
 
-    /** {@return why whoever comes without TLS is refused; null if he is not} */
+    /** {@return why a plaintext connection is refused, or null if plaintext is allowed} */
     @Nullable
     String plainProblem() {
         return certificates == null || certificates.plainToo()
@@ -111,13 +111,13 @@ final class Accepted extends ChannelInitializer<Channel> {
                         + " (NettyTransport.tls, PaxosClient.Builder.tls)";
     }
 
-    /** {@return why a client is refused when there are too many} */
+    /** {@return the refusal message for a client that exceeds the client limit} */
     String clientsFull() {
         return "this node serves " + options.clientConnectionsMax()
                 + " clients already (option clientConnectionsMax): try another member, or later";
     }
 
-    /** {@return what the layer above is told of a client, with each of its frames} */
+    /** {@return the client identity that is passed to the receiver with each of the client's frames} */
     Caller caller(@Nullable CertificateNames names) {
         return authorizer == null ? Caller.ANYBODY : new Caller(names == null ? "" : names.client(), authorizer);
     }
@@ -127,16 +127,16 @@ final class Accepted extends ChannelInitializer<Channel> {
         return clients.get(id);
     }
 
-    /** Forgets a client, so that nothing more is queued for it. {@return its connection, if it was known} */
+    /** Unregisters a client so that nothing more is queued for it. Returns its connection, or null if unknown. */
     @Nullable
     AcceptedConnection forgetClient(long id) {
         return clients.remove(id);
     }
 
-    /** Closes every connection and waits until they are. Nothing is accepted any more. */
+    /** Closes all connections and waits until they are closed. New connections are rejected from then on. */
     void closeAll() {
         closed = true;
-        open.forEach(Channel::close); // all at once: with TLS each takes its leave
+        open.forEach(Channel::close); // in parallel, because each TLS connection sends a close notification
         for (Channel channel : open) {
             channel.closeFuture().awaitUninterruptibly();
         }
@@ -151,7 +151,7 @@ final class Accepted extends ChannelInitializer<Channel> {
         clientCount.decrementAndGet();
     }
 
-    /** A connection ended before it was admitted. */
+    /** Records that a connection closed before its handshake completed. */
     void closedUnadmitted() {
         greetingCount.decrementAndGet();
     }
@@ -164,7 +164,7 @@ final class Accepted extends ChannelInitializer<Channel> {
         complaints.stranger(remote, message, task -> inAMinute(channel, task));
     }
 
-    /** By the thread that the channel had; the channel may be closed long since. */
+    /** Schedules the task on the channel's event loop. The channel itself may already be closed. */
     private static void inAMinute(Channel channel, Runnable task) {
         try {
             channel.eventLoop().schedule(task, 1, TimeUnit.MINUTES);

@@ -9,10 +9,10 @@ import io.netty.channel.ChannelHandlerContext;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A connection that someone else dialled: a node, whose frames or some kind of them arrive here, or a client, which is
- * answered here.
+ * An inbound connection. It either receives frames from a peer (all of them, or one kind), or serves a client's
+ * requests and carries the responses.
  */
-@SuppressWarnings("FutureReturnValueIgnored") // what fails closes the channel, and that is heard
+@SuppressWarnings("FutureReturnValueIgnored") // A failed operation closes the channel, and the close is handled.
 final class AcceptedConnection extends Connection {
 
     private static final Bytes KINDS = Bytes.wrap(new byte[] {Frame.LONG_HELLO});
@@ -23,9 +23,9 @@ final class AcceptedConnection extends Connection {
     private final int frameBytesMax;
     private final WriteQueue writeQueue;
 
-    private Accepted.@Nullable Sender sender; // null: a client, or not admitted
+    private Accepted.@Nullable Sender sender; // null for a client, and before the handshake completes
     private long client;
-    private Caller caller = Caller.ANYBODY; // once it is admitted as a client, who it is
+    private Caller caller = Caller.ANYBODY; // the client's identity, set when it is admitted
 
     AcceptedConnection(Accepted accepted, Channel channel, NettyOptions options, Receiver receiver, int frameBytesMax) {
         super(options.handshakeDeadline(), options.pingInterval());
@@ -43,7 +43,8 @@ final class AcceptedConnection extends Connection {
 
     @Override
     void onHello(ChannelHandlerContext context, Bytes hello, byte kind) throws FrameException {
-        String unproved = unproved(Greetings.node(hello)); // first: what is judged is also remembered
+        // Authenticate first, because the receiver records the hello that it checks.
+        String unproved = unproved(Greetings.node(hello));
         if (unproved != null) {
             turnAway(context, unproved, Bytes.EMPTY);
             return;
@@ -80,7 +81,7 @@ final class AcceptedConnection extends Connection {
         }
     }
 
-    /** {@return why somebody is not believed to be a node, or with 0 a client; null if he is} */
+    /** {@return why the remote side fails authentication as this node (0 means a client), or null if it passes} */
     private @Nullable String unproved(int node) {
         CertificateNames names = names();
         if (names == null) {
@@ -98,17 +99,20 @@ final class AcceptedConnection extends Connection {
         }
     }
 
-    /** {@return where answers to this client wait} */
+    /** {@return the queue of responses to this client} */
     WriteQueue writeQueue() {
         return writeQueue;
     }
 
-    /** Closes after everything that was handed over before. Any thread. */
+    /** Closes the connection after all previously queued writes. May be called from any thread. */
     void closeAfterAnswers() {
         channel.eventLoop().execute(() -> closeAfterWrites(channel));
     }
 
-    /** Closes at once; nothing more is delivered once the event loop has seen it. Any thread. */
+    /**
+     * Closes the connection immediately. No frame is delivered after the event loop has run the close. May be called
+     * from any thread.
+     */
     void drop() {
         channel.eventLoop().execute(() -> closeNow(channel));
     }

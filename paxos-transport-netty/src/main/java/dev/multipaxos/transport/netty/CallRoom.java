@@ -3,7 +3,7 @@ package dev.multipaxos.transport.netty;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** The bound on what a client has open: calls, and their bytes. Any thread. */
+/** Limits the number and total size of a client's pending calls. Thread-safe. */
 final class CallRoom {
 
     private final int callsMax;
@@ -16,7 +16,7 @@ final class CallRoom {
         this.bytesMax = bytesMax;
     }
 
-    /** {@return true if the call has its room, which it must {@link #leave}} */
+    /** {@return whether capacity was reserved for the call} The caller must release it with {@link #leave}. */
     boolean enter(int callBytes) {
         if (calls.incrementAndGet() > callsMax) {
             calls.decrementAndGet();
@@ -34,12 +34,12 @@ final class CallRoom {
         bytes.addAndGet(-callBytes);
     }
 
-    /** {@return whether a call has room} */
+    /** {@return whether any call is pending} */
     boolean isTaken() {
         return calls.get() > 0;
     }
 
-    /** {@return the limits, and how much of them is taken} */
+    /** {@return the limits and their current usage} */
     @Override
     public String toString() {
         return calls.get() + " of " + callsMax + " calls and " + bytes.get() + " of " + bytesMax + " bytes are open";

@@ -10,7 +10,7 @@ import dev.multipaxos.wire.WishProgress;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** A client is asked to change the members. */
+/** A client's pending request to change the membership. */
 final class ClientChange extends MembersCall<Set<Integer>> implements MembershipChange {
 
     private final Members.Request request;
@@ -18,11 +18,11 @@ final class ClientChange extends MembersCall<Set<Integer>> implements Membership
     private volatile Progress progress = new Progress(Stage.WAITING, 0, 0, "no member has answered yet");
     private volatile boolean cancelled;
 
-    /** The version of the members when it was asked for first; -1: no member has told it yet. */
+    /** The membership version when the change was first requested, or -1 until a member has reported it. */
     private long base = -1;
-    /** Who may still put it into the log. */
+    /** The leaders that may still propose the change. */
     private final AskedLeaders leaders;
-    /** A leader has said that it proposes it. */
+    /** Whether a leader has reported that it is proposing the change. */
     private boolean proposed;
 
     ClientChange(Members.Request request, long id, long deadlineNanos, CallRoom room, Callbacks callbacks) {
@@ -51,7 +51,7 @@ final class ClientChange extends MembersCall<Set<Integer>> implements Membership
     @Nullable
     ClientMessage question(int member) {
         if (progress.stage() == Stage.SETTLED) {
-            return new ClientMessage.Describe(id); // who the members are
+            return new ClientMessage.Describe(id); // fetch the resulting membership
         } else if (base < 0) {
             return null;
         }
@@ -109,7 +109,7 @@ final class ClientChange extends MembersCall<Set<Integer>> implements Membership
         advance(new Progress(Stage.WAITING, node, 0, why));
     }
 
-    /** What is in the log stays there, whatever a member says that does not know it yet. */
+    /** Updates the progress. After the change is proposed, a report from a lagging member cannot lower the stage. */
     private void advance(Progress now) {
         if (!proposed || now.stage().compareTo(progress.stage()) >= 0) {
             progress = now;

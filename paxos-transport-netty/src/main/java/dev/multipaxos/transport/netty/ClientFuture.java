@@ -8,10 +8,10 @@ import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What an application gets for a client's call, and what it chains to that. To wait for it on the client's event loop, which reads the
- * answers, fails at once and says what to do.
+ * The future of a client call, and of the stages chained to it. The client's event loop reads the responses, so
+ * blocking on this future from that thread fails immediately, with a message that explains the fix.
  *
- * @param <T> what is answered
+ * @param <T> the result type
  */
 class ClientFuture<T> extends CompletableFuture<T> {
 

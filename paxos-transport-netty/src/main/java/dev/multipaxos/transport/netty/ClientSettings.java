@@ -5,15 +5,15 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a client was told; checked by its builder.
+ * A client's configuration, validated by its builder.
  *
- * @param servers the addresses it knows at first
- * @param group the group
- * @param frameBytesMax the largest frame
- * @param connectDeadline how long a connection may take to be made, and then to be admitted
- * @param retryInterval after how long without an answer it tries elsewhere
- * @param keepAliveInterval how long a session may be idle before it is kept alive
- * @param certificates makes TLS; null: without
+ * @param servers the initial server addresses
+ * @param group the group id
+ * @param frameBytesMax the maximum frame size
+ * @param connectDeadline the timeout for connecting, and again for the handshake
+ * @param retryInterval how long the client waits for a response before it tries another server
+ * @param keepAliveInterval how long a session may be idle before the client sends a keep-alive
+ * @param certificates the TLS context, or null for plaintext
  */
 record ClientSettings(
         List<HostPort> servers,

@@ -8,23 +8,26 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** A client's event loop as the application's threads see it: they wake it for their calls, and end it. Any thread. */
+/** Lets application threads wake a client's event loop for new calls and shut it down. Thread-safe. */
 final class ClientThread {
 
-    /** What the loop does. */
+    /** The operations that the event loop runs. */
     interface Work {
         void start();
 
-        /** Sends whatever can be sent now. */
+        /** Sends everything that can be sent now. */
         void flush();
 
-        /** Ends the calls whose deadline has passed. It may be called in place of the loop. */
+        /** Fails the calls whose deadline has passed. Another thread may call this on behalf of the loop. */
         void expire();
 
-        /** Fails what is open, and what still comes. It may be called in place of the loop. */
+        /** Fails all pending and future calls. Another thread may call this on behalf of the loop. */
         void endAll();
 
-        /** Fails what is open and ends all sessions. {@code done} runs when that was answered, or cannot be. */
+        /**
+         * Fails the pending calls and closes all sessions. {@code done} runs when the servers have responded, or when
+         * no response is possible.
+         */
         void close(Runnable done);
 
         void hangUp();
@@ -44,7 +47,10 @@ final class ClientThread {
     private final AtomicBoolean handOverPending = new AtomicBoolean();
     private volatile boolean closed;
 
-    /** {@code handOver} gives the work all that was submitted; {@code failSubmitted} fails it, on any thread. */
+    /**
+     * Creates the wrapper. {@code handOver} passes all submitted calls to {@code work}, and {@code failSubmitted} fails
+     * them and may run on any thread.
+     */
     ClientThread(
             ClientSettings settings,
             EventLoops loops,
@@ -73,12 +79,12 @@ final class ClientThread {
         return closed;
     }
 
-    /** Something was submitted. */
+    /** Wakes the event loop after a call was submitted. */
     void wake() {
         if (!handOverPending.get() && handOverPending.compareAndSet(false, true)) {
             try {
                 callbacks.loop().execute(this::onSubmitted);
-            } catch (RejectedExecutionException e) { // closed meanwhile
+            } catch (RejectedExecutionException e) { // the client was closed concurrently
                 failSubmitted.run();
             }
         } else if (closed) {
@@ -86,7 +92,7 @@ final class ClientThread {
         }
     }
 
-    /** Gives the event loop all that was submitted. Whatever comes while it sends leaves with the next. */
+    /** Passes all submitted calls to the event loop. Calls submitted during the flush go out with the next one. */
     private void onSubmitted() {
         handOverPending.set(false);
         handOver.run();
@@ -95,7 +101,7 @@ final class ClientThread {
         callbacks.run();
     }
 
-    /** The loop is in a callback, which may wait for any of the calls. */
+    /** Fails calls on behalf of the loop while it is in a callback, which may be waiting for any of those calls. */
     void endInPlaceOfLoop(boolean all) {
         handOver.run();
         if (all) {
@@ -105,7 +111,7 @@ final class ClientThread {
         }
     }
 
-    /** Does what {@link PaxosClient#close} says. */
+    /** Implements {@link PaxosClient#close}. */
     void close() {
         if (callbacks.isOnThread()) {
             Thread elsewhere = new Thread(this::close, "paxos-client-close");
@@ -146,7 +152,7 @@ final class ClientThread {
                 callbacks.endInPlaceOfLoop(() -> endInPlaceOfLoop(true));
             }
         } catch (InterruptedException e) {
-            Thread.currentThread().interrupt(); // nothing more is waited for than the threads
+            Thread.currentThread().interrupt(); // from here on, close waits only for the threads
         }
         return false;
     }

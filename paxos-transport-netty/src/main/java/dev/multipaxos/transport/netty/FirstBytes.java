@@ -5,7 +5,7 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.ByteToMessageDecoder;
 import java.util.List;
 
-/** Looks at how a connection that was accepted begins, and makes room for TLS or gets out of the way. */
+/** Inspects the first bytes of an inbound connection, then replaces itself with a TLS handler or removes itself. */
 final class FirstBytes extends ByteToMessageDecoder {
 
     private static final int HANDSHAKE = 0x16;
@@ -19,9 +19,10 @@ final class FirstBytes extends ByteToMessageDecoder {
     }
 
     /**
-     * {@return whether bytes are the beginning of TLS; for a frame of ours they announce 350 MiB before it was greeted}
+     * {@return whether the bytes start a TLS handshake} Read as a frame, the same bytes would announce 350 MiB before
+     * the hello, so the two cannot be confused.
      *
-     * @param in two bytes or more
+     * @param in at least two bytes
      */
     static boolean areTls(ByteBuf in) {
         int at = in.readerIndex();

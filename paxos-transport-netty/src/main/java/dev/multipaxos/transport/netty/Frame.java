@@ -6,49 +6,49 @@ import io.netty.buffer.ByteBufAllocator;
 import java.util.zip.CRC32C;
 
 /**
- * What travels on a connection, one after the other, big-endian:
+ * The unit of transfer on a connection. Frames follow each other in this big-endian layout:
  *
  * <pre>length u32 | crc32c u32 | kind u8 | body</pre>
  *
- * <p>The length counts everything behind it; the checksum covers kind and body.
+ * <p>The length counts all bytes after the length field. The checksum covers kind and body.
  *
- * @param kind one of the constants
- * @param body what it carries
+ * @param kind one of the constants of this class
+ * @param body the payload
  */
 record Frame(byte kind, Bytes body) {
 
-    /** The first frame in each direction, made and judged by the layer above. */
+    /** The handshake: the first frame in each direction. The layer above creates and validates it. */
     static final byte HELLO = 1;
-    /** Why the sender closes the connection: a text in UTF-8, for people. */
+    /** The reason why the sender is closing the connection, as human-readable UTF-8 text. */
     static final byte REFUSED = 2;
-    /** What the layer above sends. */
+    /** A payload of the layer above. */
     static final byte DATA = 3;
-    /** The dialler asks whether the other side is still there. */
+    /** A liveness check, sent by the side that opened the connection. */
     static final byte PING = 4;
     /**
-     * It is. One that a node sends unasked, behind its hello, has a body of one byte: the last of these kinds that it
-     * takes.
+     * The response to a ping. A node also sends one unsolicited after its hello, with a one-byte body: the highest
+     * frame kind that it supports.
      */
     static final byte PONG = 5;
-    /** A hello of a connection that carries bulk. */
+    /** The hello of a connection that carries bulk data. */
     static final byte BULK_HELLO = 6;
-    /** A hello of a connection that carries long frames, so that short ones need not wait for them. */
+    /** The hello of a connection that carries long frames, so that they do not delay short ones. */
     static final byte LONG_HELLO = 7;
 
     /**
-     * The largest body that counts as short: heartbeats, votes and all that is about elections, but for a promise with
-     * values.
+     * The maximum body size of a short frame. Heartbeats, votes and all election messages are short, except for a
+     * promise that carries values.
      */
     static final int SHORT_BYTES_MAX = 16 * 1024;
 
-    /** Bytes of the length field. */
+    /** The size of the length field. */
     static final int LENGTH_BYTES = 4;
-    /** Bytes that the length counts beside the body: checksum and kind. */
+    /** The bytes that the length counts in addition to the body: checksum and kind. */
     static final int OVERHEAD_BYTES = 5;
-    /** The largest body before both sides are admitted. */
+    /** The maximum body size until the handshake completes on both sides. */
     static final int HELLO_BYTES_MAX = 64 * 1024;
 
-    /** {@return the bytes of a frame on the wire} */
+    /** {@return the size of a frame on the wire} */
     static int wireBytes(int bodyBytes) {
         return LENGTH_BYTES + OVERHEAD_BYTES + bodyBytes;
     }

@@ -8,12 +8,12 @@ import java.util.List;
 import java.util.zip.CRC32C;
 
 /**
- * Cuts the stream into {@link Frame}s. Nothing is allocated on the word of a length field: it is compared with the limit
- * first, and then only bytes that have arrived are kept. The body is copied once, out of Netty's buffer into an array of its
- * own, because the layer above keeps it.
+ * Splits the byte stream into {@link Frame}s. The length field never drives an allocation: the decoder first checks it
+ * against the limit and then buffers only bytes that have arrived. The body is copied once, from Netty's buffer into
+ * its own array, because the layer above retains it.
  *
- * <p>(Not Netty's {@code LengthFieldBasedFrameDecoder}: the limit rises when the connection is admitted, and an oversized
- * frame shall be named and end the connection, not be skipped.)
+ * <p>Netty's {@code LengthFieldBasedFrameDecoder} does not fit: the limit rises after the handshake, and an oversized
+ * frame must be reported and close the connection instead of being skipped.
  */
 final class FrameDecoder extends ByteToMessageDecoder {
 
@@ -22,12 +22,12 @@ final class FrameDecoder extends ByteToMessageDecoder {
     private boolean broken;
     private boolean heard;
 
-    /** Sets the largest body from now on. Called on the connection's event loop. */
+    /** Sets the maximum body size for subsequent frames. Called on the connection's event loop. */
     void bodyBytesMax(int bytes) {
         bodyBytesMax = bytes;
     }
 
-    /** {@return whether anything has arrived since this was asked last} Called on the connection's event loop. */
+    /** {@return whether any bytes have arrived since the last call} Called on the connection's event loop. */
     boolean hasHeard() {
         boolean since = heard;
         heard = false;

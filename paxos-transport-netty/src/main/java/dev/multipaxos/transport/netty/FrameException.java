@@ -2,7 +2,7 @@ package dev.multipaxos.transport.netty;
 
 import java.io.IOException;
 
-/** Bytes that break the rules of the connection, which is closed; the message says which rule. */
+/** A protocol violation that closes the connection. The message names the violated rule. */
 final class FrameException extends IOException {
     private static final long serialVersionUID = 1;
 
@@ -13,17 +13,17 @@ final class FrameException extends IOException {
     }
 
     /**
-     * Says what happened.
+     * Creates the exception.
      *
-     * @param message which rule was broken, behind the name of the other side
-     * @param told whether the other side is told even if it was not admitted
+     * @param message the violation, worded to follow the name of the remote side
+     * @param told whether to send the message to the remote side even if it was not admitted
      */
     FrameException(String message, boolean told) {
         super(message);
         this.told = told;
     }
 
-    /** {@return whether the other side is told even if it was not admitted} */
+    /** {@return whether to send the message to the remote side even if it was not admitted} */
     boolean isTold() {
         return told;
     }

@@ -5,17 +5,17 @@ import dev.multipaxos.wire.Hello;
 import dev.multipaxos.wire.HelloCodec;
 import dev.multipaxos.wire.WireException;
 
-/** Reads of a greeting what its certificate must prove. All else in it is for the layer above. */
+/** Extracts from a hello the identity that the certificate must prove. The layer above handles the other fields. */
 final class Greetings {
 
     private Greetings() {}
 
-    /** {@return the node that somebody says he is; 0 for a client, or if it cannot be read} */
+    /** {@return the node id that the sender claims, or 0 for a client or an unreadable hello} */
     static int node(Bytes hello) {
         try {
             return HelloCodec.decode(hello) instanceof Hello.Member member ? member.from() : 0;
         } catch (WireException e) {
-            return 0; // the layer above refuses it, or knows another greeting and says who it is
+            return 0; // the layer above either rejects it, or understands the format and reports the node id
         }
     }
 }

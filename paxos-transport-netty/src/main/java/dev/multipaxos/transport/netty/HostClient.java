@@ -17,19 +17,21 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.event.Level;
 
 /**
- * Calls the groups of {@link PaxosHost}s by their names, from a process that is no host. It has one thread and one
- * connection to each host, however many groups it calls, and follows them when they change their leaders or move.
+ * A client that calls the groups of {@link PaxosHost}s by name, from a process that is not a host. It uses one thread
+ * and one connection per host, however many groups it calls, and follows groups that change their leader or move.
  *
- * <p><b>Sessions.</b> Commands are numbered in a session of their group, so each is executed at most once however often
- * it has to be sent. A session lapses after 20 s without a command, so that the group can rest, and the next command
- * opens another. If the state machine implements {@code sessionEnded} it is kept alive until the client is closed.
+ * <p><b>Sessions.</b> Commands are numbered within a session of their group, so each is executed at most once, however
+ * often it is retried. A session lapses after 20 s without a command so that the group can become idle, and the next
+ * command opens a new one. If the state machine implements {@code sessionEnded}, the session is kept alive until the
+ * client is closed.
  *
- * <p><b>Threads.</b> All methods may be called from any thread, and only {@link #close} waits. Futures are completed as
- * those of a {@link PaxosClient}: what is chained to them must be quick, or use the {@code Async} variants.
+ * <p><b>Threads.</b> All methods may be called from any thread, and only {@link #close} blocks. Futures complete like
+ * those of a {@link PaxosClient}: chained stages must be fast, or use the {@code Async} variants.
  *
- * <p><b>Failures</b> are those of a {@link PaxosClient}, and three that do not wait for the deadline:
- * {@link PaxosException.NotHere} if there is no group of that name, {@link PaxosException.OutcomeUnknown} if it was
- * removed with the command on its way, and {@link PaxosException.NodeStopped} if it has stopped on half of its hosts.
+ * <p><b>Failures</b> are those of a {@link PaxosClient}, plus three that are reported before the deadline: {@link
+ * PaxosException.NotHere} if no group has that name, {@link PaxosException.OutcomeUnknown} if the group was removed
+ * while the command was in flight, and {@link PaxosException.NodeStopped} if the group has stopped on half of its
+ * hosts.
  */
 public final class HostClient implements AutoCloseable {
 
@@ -56,7 +58,7 @@ public final class HostClient implements AutoCloseable {
         EventLoops loops = new EventLoops(1, nativeEpoll, "paxos-client", Level.DEBUG);
         Resolver resolver = new Resolver("paxos-client-resolver");
         callbacks = new Callbacks(loops.next(), room::isTaken, this::expire);
-        // What is open may be queued again before its first copy is written.
+        // A pending call may be queued again before its first copy is written.
         long outboundBytesMax = 2 * bytesMax + settings.frameBytesMax();
         runtime = new HostClientRuntime(settings, loops, callbacks, resolver, outboundBytesMax);
         thread = new ClientThread(settings, loops, resolver, callbacks, runtime, this::handOver, this::failSubmitted);
@@ -69,16 +71,16 @@ public final class HostClient implements AutoCloseable {
     }
 
     /**
-     * Names a group. That sends nothing and holds nothing, so it may be done for each call.
+     * Returns a handle for a group. This sends nothing and holds no resources, so it may be done for each call.
      *
      * @param name the group's name
-     * @param commands how commands and queries become bytes, as in its {@link GroupType}
-     * @param answers how answers become bytes, likewise
-     * @param <C> commands, and queries
-     * @param <R> their answers
-     * @return what calls whichever group has that name at the time
-     * @throws IllegalArgumentException if the name is empty, has half of a surrogate pair, or is longer than
-     *     {@link GroupType#NAME_BYTES_MAX}
+     * @param commands the codec for commands and queries, as in the group's {@link GroupType}
+     * @param answers the codec for results, as in the same type
+     * @param <C> the type of commands and queries
+     * @param <R> the result type
+     * @return a handle that calls the group that has this name at the time of each call
+     * @throws IllegalArgumentException if the name is empty, contains an unpaired surrogate, or is longer than {@link
+     *     GroupType#NAME_BYTES_MAX}
      */
     public <C, R> Group<C, R> group(String name, Codec<C> commands, Codec<R> answers) {
         Bytes encoded = Bytes.utf8(Objects.requireNonNull(name, "name"));
@@ -110,8 +112,8 @@ public final class HostClient implements AutoCloseable {
     }
 
     /**
-     * Fails what is open, ends the sessions if that takes no longer than half a second, closes the connections and
-     * joins every thread, as {@link PaxosClient#close} does. Does nothing when called again.
+     * Closes the client like {@link PaxosClient#close}: fails the pending calls, spends up to half a second closing the
+     * sessions, closes the connections and joins all threads. Further calls have no effect.
      */
     @Override
     public void close() {
@@ -119,11 +121,11 @@ public final class HostClient implements AutoCloseable {
     }
 
     /**
-     * A group as a {@link HostClient} calls it; threads and failures are described there. Commands that are open at the
-     * same time may be executed in any order.
+     * A handle for calling one group. {@link HostClient} describes threads and failures. Concurrent commands may be
+     * executed in any order.
      *
-     * @param <C> commands, and queries
-     * @param <R> their answers
+     * @param <C> the type of commands and queries
+     * @param <R> the result type
      */
     public final class Group<C, R> {
         private final String name;
@@ -136,27 +138,28 @@ public final class HostClient implements AutoCloseable {
             this.answers = answers;
         }
 
-        /** {@return its name} */
+        /** {@return the group's name} */
         public String name() {
             return name;
         }
 
         /**
-         * Puts a command into the group's log, with the client's deadline.
+         * Proposes a command to the group's log, with the client's default deadline.
          *
          * @param command the command
-         * @return its answer; see {@link #propose(Object, Duration)}
+         * @return the command's result; see {@link #propose(Object, Duration)}
          */
         public CompletableFuture<R> propose(C command) {
             return propose(command, callDeadline);
         }
 
         /**
-         * Puts a command into the group's log. It is sent again when it must, and executed at most once all the same.
+         * Proposes a command to the group's log. The client retries as needed, and the command is executed at most
+         * once.
          *
          * @param command the command
-         * @param deadline how long the caller waits
-         * @return its answer, or one of the failures in the description of {@link HostClient}
+         * @param deadline how long to wait for the result
+         * @return the command's result, or one of the failures listed at {@link HostClient}
          * @throws IllegalArgumentException if the encoded command is larger than {@link Builder#valueBytes}, or the
          *     deadline is not positive
          */
@@ -165,24 +168,25 @@ public final class HostClient implements AutoCloseable {
         }
 
         /**
-         * Reads, with the client's deadline.
+         * Runs a query with the client's default deadline.
          *
-         * @param consistency how fresh it must be
-         * @param query for {@code StateMachine.query}
-         * @return its answer; see {@link #read(Consistency, Object, Duration)}
+         * @param consistency the required consistency
+         * @param query the argument of {@code StateMachine.query}
+         * @return the query's result; see {@link #read(Consistency, Object, Duration)}
          */
         public CompletableFuture<R> read(Consistency consistency, C query) {
             return read(consistency, query, callDeadline);
         }
 
         /**
-         * Reads on the host that leads the group, or on another if none is known. Nothing goes through the log.
+         * Runs a query on the host that leads the group, or on another host if no leader is known. The query does not
+         * go through the log.
          *
-         * @param consistency how fresh it must be
-         * @param query for {@code StateMachine.query}; it may run more than once
-         * @param deadline how long the caller waits
-         * @return its answer, {@link PaxosException.QueryFailed} if the state machine or the authorizer refuses, or one
-         *     of the failures in the description of {@link HostClient}
+         * @param consistency the required consistency
+         * @param query the argument of {@code StateMachine.query}; it may run more than once
+         * @param deadline how long to wait for the result
+         * @return the query's result, {@link PaxosException.QueryFailed} if the state machine or the authorizer rejects
+         *     it, or one of the failures listed at {@link HostClient}
          * @throws IllegalArgumentException if the encoded query is larger than {@link Builder#valueBytes}, or the
          *     deadline is not positive
          */
@@ -191,23 +195,23 @@ public final class HostClient implements AutoCloseable {
         }
 
         /**
-         * Reads on the nearest host, with the client's deadline.
+         * Runs a query on the nearest host, with the client's default deadline.
          *
-         * @param query for {@code StateMachine.query}
-         * @return its answer; see {@link #readNearest(Object, Duration)}
+         * @param query the argument of {@code StateMachine.query}
+         * @return the query's result; see {@link #readNearest(Object, Duration)}
          */
         public CompletableFuture<R> readNearest(C query) {
             return readNearest(query, callDeadline);
         }
 
         /**
-         * Reads with {@link Consistency#LOCAL} on the host that answers this client soonest, of those where the group
-         * runs. It needs no leader. If that host is lost or silent, or the group has left it, the read goes to another.
-         * So an answer may be older than the one before, and than this client's own commands.
+         * Runs a query with {@link Consistency#LOCAL} on the group's host that responds fastest to this client. No
+         * leader is needed. If that host disconnects, stops responding or no longer runs the group, the query goes to
+         * another host. A result may therefore be older than the previous result and than this client's own commands.
          *
-         * @param query for {@code StateMachine.query}; it may run more than once
-         * @param deadline how long the caller waits
-         * @return as {@link #read(Consistency, Object, Duration)}
+         * @param query the argument of {@code StateMachine.query}; it may run more than once
+         * @param deadline how long to wait for the result
+         * @return the same as {@link #read(Consistency, Object, Duration)}
          * @throws IllegalArgumentException if the encoded query is larger than {@link Builder#valueBytes}, or the
          *     deadline is not positive
          */
@@ -215,7 +219,7 @@ public final class HostClient implements AutoCloseable {
             return submit(ReadTerms.of(Consistency.LOCAL.name(), 0, 0), true, query, deadline);
         }
 
-        @SuppressWarnings("unchecked") // A call decodes its answer itself, so the loop need not know the type.
+        @SuppressWarnings("unchecked") // A call decodes its own result, so the loop need not know the type.
         private CompletableFuture<R> submit(@Nullable ReadTerms terms, boolean isNear, C command, Duration deadline) {
             if (deadline.isNegative() || deadline.isZero()) {
                 throw new IllegalArgumentException("the deadline " + deadline + " must be positive");
@@ -238,19 +242,19 @@ public final class HostClient implements AutoCloseable {
         }
     }
 
-    /** Describes a client; {@link #servers} must be given. It is for one thread at a time. */
+    /** Configures a client. {@link #servers} is required. Not thread-safe. */
     public static final class Builder {
 
-        /** It has the defaults and the checks; its codecs are not used. */
+        /** Supplies the defaults and the validation. Its codecs are unused. */
         private final PaxosClient.Builder<?, ?> told =
                 PaxosClient.builder(Codec.int64(), Codec.int64()).group(FoundingRecord.CATALOG);
 
         private Builder() {}
 
         /**
-         * Says whom to ask first. Some of the hosts are enough; the client learns of the others.
+         * Sets the hosts to contact first. A subset is enough, because the client discovers the others.
          *
-         * @param servers {@code host:port} each
+         * @param servers the addresses, each as {@code host:port}
          * @return this
          */
         public Builder servers(String... servers) {
@@ -259,9 +263,9 @@ public final class HostClient implements AutoCloseable {
         }
 
         /**
-         * Changes how long a call may take that names no deadline; 10 s unless called.
+         * Sets the timeout of calls that specify no deadline. The default is 10 s.
          *
-         * @param deadline the deadline
+         * @param deadline the timeout
          * @return this
          */
         public Builder deadline(Duration deadline) {
@@ -270,8 +274,8 @@ public final class HostClient implements AutoCloseable {
         }
 
         /**
-         * Changes after how long without any answer of a group the client asks another host; 1 s unless called.
-         * Each time in a row it doubles.
+         * Sets how long the client waits for any response from a group before it tries another host. The default is 1
+         * s, and the interval doubles with each consecutive retry.
          *
          * @param retryInterval the interval
          * @return this
@@ -282,9 +286,9 @@ public final class HostClient implements AutoCloseable {
         }
 
         /**
-         * Changes how long a connection may take to be made, and then to be admitted; 2 s unless called.
+         * Sets the timeout for connecting, which applies again to the handshake. The default is 2 s.
          *
-         * @param connectDeadline the deadline
+         * @param connectDeadline the timeout
          * @return this
          */
         public Builder connectDeadline(Duration connectDeadline) {
@@ -293,11 +297,11 @@ public final class HostClient implements AutoCloseable {
         }
 
         /**
-         * Changes how much may be open at a time, for all groups together; 4,096 calls and 16 MiB unless called.
-         * A call beyond it fails at once.
+         * Limits the pending calls, over all groups together. The default is 4,096 calls and 16 MiB. A call that
+         * exceeds a limit fails immediately.
          *
-         * @param calls calls
-         * @param bytes bytes of encoded commands and queries
+         * @param calls the maximum number of pending calls
+         * @param bytes the maximum total size of their encoded commands and queries
          * @return this
          */
         public Builder inFlight(int calls, long bytes) {
@@ -306,10 +310,10 @@ public final class HostClient implements AutoCloseable {
         }
 
         /**
-         * Changes the largest encoded command or query; 1 MiB unless called. It should be what the hosts have in
-         * {@link dev.multipaxos.Limits#valueBytes}.
+         * Sets the maximum size of an encoded command or query. The default is 1 MiB. It should equal the hosts' {@link
+         * dev.multipaxos.Limits#valueBytes}.
          *
-         * @param valueBytes bytes
+         * @param valueBytes the size in bytes
          * @return this
          */
         public Builder valueBytes(int valueBytes) {
@@ -318,10 +322,10 @@ public final class HostClient implements AutoCloseable {
         }
 
         /**
-         * Changes the largest frame; 4 MiB unless called. It should be what the hosts have in
-         * {@link dev.multipaxos.Limits#frameBytes}.
+         * Sets the maximum frame size. The default is 4 MiB. It should equal the hosts' {@link
+         * dev.multipaxos.Limits#frameBytes}.
          *
-         * @param frameBytes bytes
+         * @param frameBytes the size in bytes
          * @return this
          */
         public Builder frameBytes(int frameBytes) {
@@ -330,9 +334,9 @@ public final class HostClient implements AutoCloseable {
         }
 
         /**
-         * Changes whether Linux's epoll is used directly if it is there; true unless called.
+         * Sets whether to use Linux's native epoll where it is available. The default is true.
          *
-         * @param nativeEpoll false for Java's NIO everywhere
+         * @param nativeEpoll false to use Java NIO on all platforms
          * @return this
          */
         public Builder nativeEpoll(boolean nativeEpoll) {
@@ -341,9 +345,9 @@ public final class HostClient implements AutoCloseable {
         }
 
         /**
-         * Has the client use TLS; without unless called.
+         * Enables TLS. By default the client uses plaintext.
          *
-         * @param tls who the client is, and whom it believes
+         * @param tls the client's identity and the certificates that it trusts
          * @return this
          */
         public Builder tls(Tls tls) {
@@ -352,10 +356,11 @@ public final class HostClient implements AutoCloseable {
         }
 
         /**
-         * Changes after how long without a command a session lapses, or is renewed; 20 s unless called. With less, a
-         * client that calls many groups once each forgets them sooner, and sessions are opened and renewed more often.
+         * Sets the time without a command after which a session lapses or is renewed. The default is 20 s. With a
+         * shorter time, a client that calls many groups once each releases them sooner, but sessions are opened and
+         * renewed more often.
          *
-         * @param sessionIdle from 1 ms to 20 s
+         * @param sessionIdle the time, from 1 ms to 20 s
          * @return this
          */
         public Builder sessionIdle(Duration sessionIdle) {
@@ -364,10 +369,10 @@ public final class HostClient implements AutoCloseable {
         }
 
         /**
-         * Starts the client. It connects by itself; calls wait for that.
+         * Starts the client. It connects in the background, and calls wait for the connection.
          *
          * @return the running client
-         * @throws PaxosException.InvalidConfiguration if anything that was given makes no sense, naming all of it
+         * @throws PaxosException.InvalidConfiguration if any setting is invalid; the message lists all problems
          */
         public HostClient start() {
             return told.startForHosts();

@@ -5,7 +5,7 @@ import dev.multipaxos.wire.ClientMessage;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** A client is asked who the members are. */
+/** A client's pending request for the list of members. */
 final class ListCall extends MembersCall<MemberList> {
 
     /** How long the call waits for an election before it returns the view of a member that knows no leader. */

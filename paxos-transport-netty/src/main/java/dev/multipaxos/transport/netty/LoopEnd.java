@@ -8,15 +8,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Waits for the threads of a client that is closed: for code of the application only a while, and not at all for a thread that has
- * called {@link System#exit}, as that waits for who closes the client.
+ * Waits for the threads of a closed client. The wait is bounded while a thread runs application code. It is skipped for
+ * a thread that has called {@link System#exit}, because that call waits for the thread that closes the client.
  */
 final class LoopEnd {
     private static final Logger LOG = LoggerFactory.getLogger(LoopEnd.class);
 
     private static final long LOOK_MILLIS = 50;
 
-    /** A thread that was made and does not run by then never will: the machine had no room for it. */
+    /** A thread that has not started after this time never will, because the system lacked the resources for it. */
     private static final long START_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private static final List<String> NOT_THE_APPLICATION =
@@ -25,10 +25,10 @@ final class LoopEnd {
     private long patienceNanos = TimeUnit.SECONDS.toNanos(10);
 
     /**
-     * Waits until a thread has ended.
+     * Waits until a thread has terminated.
      *
-     * @param thread whose end
-     * @param called the thread that may be in the application's code, and keep the other one
+     * @param thread the thread to wait for
+     * @param called the thread that may be running application code and thereby blocking {@code thread}
      */
     void await(Thread thread, Thread called) {
         boolean interrupted = false;
@@ -44,7 +44,7 @@ final class LoopEnd {
             try {
                 thread.join(LOOK_MILLIS);
             } catch (InterruptedException e) {
-                interrupted = true; // told to the caller at the end
+                interrupted = true; // the interrupt status is restored at the end
             }
             long now = System.nanoTime();
             StackTraceElement where = application(called);

@@ -6,10 +6,10 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Something that a client is asked to do about the members. Everything but the future belongs to whoever holds the
- * client's calls, which is nearly always its event loop.
+ * A client's pending request about the membership. All state except the future belongs to the thread that currently
+ * owns the client's calls, which is nearly always its event loop.
  *
- * @param <T> what comes of it
+ * @param <T> the result type
  */
 abstract class MembersCall<T> implements Callbacks.Ended {
 
@@ -28,27 +28,27 @@ abstract class MembersCall<T> implements Callbacks.Ended {
         this.future = new ClientFuture<>(callbacks.loop());
     }
 
-    /** {@return its future} */
+    /** {@return the future of this call} */
     public ClientFuture<T> future() {
         return future;
     }
 
-    /** {@return what to send to a member now; null if there is nothing to say} */
+    /** {@return the request to send to the member now, or null if there is none} */
     abstract @Nullable ClientMessage question(int member);
 
-    /** A member says what it knows of the members. */
+    /** Handles a member's description of the membership. */
     abstract void read(ClientMessage.Description said);
 
-    /** A leader says how far it is with a change. */
+    /** Handles a leader's progress report for a change. */
     void heard(int leader, WishProgress said) {}
 
-    /** A member does not lead, and so cannot change anything. */
+    /** Handles a rejection by a member that is not the leader and therefore cannot change the membership. */
     void refused(int member) {}
 
-    /** A member cannot do anything for it. */
+    /** Records why a member cannot serve this call. */
     void waits(int node, String why) {}
 
-    /** Ends it if it is not wanted any more, or if its time is over. {@return whether it has ended} */
+    /** Completes the call if it was cancelled or its deadline has passed. Returns whether the call is complete. */
     boolean endIfDue(long nowNanos, String trouble) {
         if (leftNanos(nowNanos) <= 0) {
             expire(trouble);
@@ -60,10 +60,10 @@ abstract class MembersCall<T> implements Callbacks.Ended {
         return deadlineNanos - nowNanos;
     }
 
-    /** Its time is over. */
+    /** Fails the call because its deadline has passed. */
     abstract void expire(String trouble);
 
-    /** {@return whether it may take effect though it ends now} */
+    /** {@return whether the request may still take effect if the call fails now} */
     boolean mayTakeEffect() {
         return false;
     }

@@ -11,8 +11,8 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
-/** Chooses the member that is first to admit this client, when all are dialled at once. Owned by one event loop. */
-@SuppressWarnings("FutureReturnValueIgnored") // what fails closes the channel, and that is heard
+/** Connects to all members in parallel and selects the first to admit this client. Owned by one event loop. */
+@SuppressWarnings("FutureReturnValueIgnored") // A failed operation closes the channel, and the close is handled.
 final class Nearest implements ServerLink.Choice {
 
     private final ClientSettings settings;
@@ -37,7 +37,10 @@ final class Nearest implements ServerLink.Choice {
         }
     }
 
-    /** One choice. If nobody admits the client, the next in turn is dialled, and says what is wrong. */
+    /**
+     * One selection. If no member admits the client, the next server in the rotation is selected, and the connection to
+     * it reports the error.
+     */
     private final class Race {
         private final Servers servers;
         private final Consumer<HostPort> chosen;
@@ -100,7 +103,7 @@ final class Nearest implements ServerLink.Choice {
             chosen.accept(server);
         }
 
-        /** One of those that were dialled. */
+        /** The listener for one candidate connection. */
         private final class Runner implements ServerConnection.Listener {
             private final HostPort server;
 

@@ -5,33 +5,35 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * How a {@link NettyTransport} behaves. Begin with {@link #defaults} and change what you need with the {@code with} methods, which refuse
- * what makes no sense.
+ * The settings of a {@link NettyTransport}. Start with {@link #defaults} and change settings with the {@code with}
+ * methods, which reject invalid values.
  *
- * @param handshakeDeadline how long a connection may take to be made, and then to be admitted; 5 s by default. Shorter: slow
- *     networks never connect. Longer: silent strangers hold a socket longer
- * @param pingInterval how often the dialling side asks whether the other is there, 5 s by default; a connection on which
- *     nothing arrived for three of them is closed. About the same on all nodes and clients. Shorter: a long pause of a
- *     process costs its connections. Longer: a half-open connection lives longer
- * @param peerOutboundBytesMax the most bytes that wait to be written on one connection to a node, 16 MiB by default; frames
- *     beyond it are dropped. At least the largest frame. Less: bursts are lost and sent again. More: memory behind a peer
- *     that stalls
- * @param clientOutboundBytesMax the most bytes that wait to be written to one client, 8 MiB by default; one that is slower
- *     is disconnected. At least the largest frame. More: memory for each client that stalls
- * @param clientConnectionsMax the most clients at a time, 1,024 by default; the next is refused with a text that says so.
- *     More: memory and sockets
- * @param reconnectMin the first pause before a node is dialled again, 20 ms by default. Shorter: a node that is away is
- *     dialled more often
- * @param reconnectMax the longest pause, 2 s by default; it doubles up to here. Each is drawn between its half and its
- *     whole. Longer: a node that comes back is found later
- * @param bulkIdle after how long without bulk, or without long frames, the connection for them is closed; 10 s by default.
- *     Shorter: it is dialled more often. Longer: a socket more is held for each node
- * @param eventLoopThreads how many threads serve the connections, 1 by default. More: many clients keep more processors
- *     busy, and more messages are handed from one thread to another
- * @param sharesThread whether the node's event loop runs on the first of these threads, as by default, which saves two
- *     hand-overs between threads for each message and each answer; else on one of its own, so that a callback of the
- *     application's that holds up the loop does not hold up the connections
- * @param nativeEpoll whether to use Linux's epoll directly if it is there, as by default; else Java's NIO
+ * @param handshakeDeadline the timeout for connecting, and again for the handshake; 5 s by default. If it is too short,
+ *     connections over slow networks never succeed. A longer one lets silent, unauthenticated peers hold a socket
+ *     longer
+ * @param pingInterval the interval at which the connecting side sends pings; 5 s by default. A connection that receives
+ *     nothing for three intervals is closed. Use about the same value on all nodes and clients. With a shorter
+ *     interval, a long process pause closes connections. With a longer one, half-open connections survive longer
+ * @param peerOutboundBytesMax the maximum number of bytes queued on one connection to a node; 16 MiB by default, and at
+ *     least the maximum frame size. Further frames are dropped. With a lower limit, bursts are lost and retransmitted.
+ *     A higher one uses more memory for a stalled peer
+ * @param clientOutboundBytesMax the maximum number of bytes queued for one client; 8 MiB by default, and at least the
+ *     maximum frame size. A client that exceeds it is disconnected. A higher limit uses more memory for each stalled
+ *     client
+ * @param clientConnectionsMax the maximum number of connected clients; 1,024 by default. Further clients are refused
+ *     with an explanation. A higher limit uses more memory and sockets
+ * @param reconnectMin the initial backoff before reconnecting to a node; 20 ms by default. A shorter one causes more
+ *     connection attempts to an offline node
+ * @param reconnectMax the maximum backoff, up to which the delay doubles; 2 s by default. Each delay is chosen at
+ *     random between half and all of the current backoff. With a longer one, a returning node is found later
+ * @param bulkIdle the idle time after which the connection for bulk data, or for long frames, is closed; 10 s by
+ *     default. A shorter time causes more reconnects. A longer one keeps an extra socket open for each node
+ * @param eventLoopThreads the number of threads that serve the connections; 1 by default. More threads let many clients
+ *     use more processors, but more messages are passed between threads
+ * @param sharesThread whether the node's event loop runs on the first of these threads; true by default, which saves
+ *     two thread hand-offs for each message and each response. If false, the loop has its own thread, so an application
+ *     callback that blocks the loop does not block the connections
+ * @param nativeEpoll whether to use Linux's native epoll where it is available, instead of Java NIO; true by default
  */
 public record NettyOptions(
         Duration handshakeDeadline,
@@ -49,10 +51,10 @@ public record NettyOptions(
     private static final Duration DURATION_MAX = Duration.ofHours(1);
 
     /**
-     * Takes all options by their positions.
+     * Creates the options from positional arguments.
      *
-     * @throws IllegalArgumentException if anything is wrong; the message names all of it
-     * @deprecated begin with {@link #defaults} and change what you need with the {@code with} methods
+     * @throws IllegalArgumentException if any option is invalid; the message lists all problems
+     * @deprecated start with {@link #defaults} and change settings with the {@code with} methods
      */
     @Deprecated(since = "0.1")
     public NettyOptions {
@@ -75,7 +77,7 @@ public record NettyOptions(
         }
     }
 
-    /** {@return the options that suit most} */
+    /** {@return the default options, which suit most deployments} */
     public static NettyOptions defaults() {
         return new Builder().build();
     }
@@ -83,7 +85,7 @@ public record NettyOptions(
     /**
      * {@return a builder that starts from the defaults}
      *
-     * @deprecated begin with {@link #defaults} and change what you need with the {@code with} methods
+     * @deprecated start with {@link #defaults} and change settings with the {@code with} methods
      */
     @Deprecated(since = "0.1")
     public static Builder builder() {
@@ -91,98 +93,98 @@ public record NettyOptions(
     }
 
     /**
-     * Changes how long a connection may take to be made, and then to be admitted.
+     * Changes the timeout for connecting, which applies again to the handshake.
      *
-     * @param handshakeDeadline the new deadline
+     * @param handshakeDeadline the new timeout
      * @return the changed copy
-     * @throws IllegalArgumentException if it is out of range, as the message says
+     * @throws IllegalArgumentException if the value is out of range; the message gives the range
      */
     public NettyOptions withHandshakeDeadline(Duration handshakeDeadline) {
         return copied().handshakeDeadline(handshakeDeadline).build();
     }
 
     /**
-     * Changes how often the other side is asked whether it is there.
+     * Changes the interval between pings.
      *
      * @param pingInterval the new interval
      * @return the changed copy
-     * @throws IllegalArgumentException if it is out of range, as the message says
+     * @throws IllegalArgumentException if the value is out of range; the message gives the range
      */
     public NettyOptions withPingInterval(Duration pingInterval) {
         return copied().pingInterval(pingInterval).build();
     }
 
     /**
-     * Changes how much may wait to be written to a node.
+     * Changes the maximum number of bytes queued for a node.
      *
-     * @param peerOutboundBytesMax the new bound, in bytes for each connection
+     * @param peerOutboundBytesMax the new limit, in bytes per connection
      * @return the changed copy
-     * @throws IllegalArgumentException if it is out of range, as the message says
+     * @throws IllegalArgumentException if the value is out of range; the message gives the range
      */
     public NettyOptions withPeerOutboundBytesMax(int peerOutboundBytesMax) {
         return copied().peerOutboundBytesMax(peerOutboundBytesMax).build();
     }
 
     /**
-     * Changes how much may wait to be written to a client.
+     * Changes the maximum number of bytes queued for a client.
      *
-     * @param clientOutboundBytesMax the new bound, in bytes for each client
+     * @param clientOutboundBytesMax the new limit, in bytes per client
      * @return the changed copy
-     * @throws IllegalArgumentException if it is out of range, as the message says
+     * @throws IllegalArgumentException if the value is out of range; the message gives the range
      */
     public NettyOptions withClientOutboundBytesMax(int clientOutboundBytesMax) {
         return copied().clientOutboundBytesMax(clientOutboundBytesMax).build();
     }
 
     /**
-     * Changes how many clients are served at a time.
+     * Changes the maximum number of connected clients.
      *
-     * @param clientConnectionsMax the new number; 0 to serve none
+     * @param clientConnectionsMax the new limit, or 0 to serve no clients
      * @return the changed copy
-     * @throws IllegalArgumentException if it is out of range, as the message says
+     * @throws IllegalArgumentException if the value is out of range; the message gives the range
      */
     public NettyOptions withClientConnectionsMax(int clientConnectionsMax) {
         return copied().clientConnectionsMax(clientConnectionsMax).build();
     }
 
     /**
-     * Changes the pauses before a node is dialled again.
+     * Changes the backoff before reconnecting to a node.
      *
-     * @param reconnectMin the first pause
-     * @param reconnectMax the longest; it doubles up to here
+     * @param reconnectMin the initial backoff
+     * @param reconnectMax the maximum backoff, up to which the delay doubles
      * @return the changed copy
-     * @throws IllegalArgumentException if it is out of range, as the message says
+     * @throws IllegalArgumentException if the value is out of range; the message gives the range
      */
     public NettyOptions withReconnect(Duration reconnectMin, Duration reconnectMax) {
         return copied().reconnect(reconnectMin, reconnectMax).build();
     }
 
     /**
-     * Changes when the connection for bulk is closed.
+     * Changes the idle time after which the connection for bulk data is closed.
      *
-     * @param bulkIdle the new time without any
+     * @param bulkIdle the new idle time
      * @return the changed copy
-     * @throws IllegalArgumentException if it is out of range, as the message says
+     * @throws IllegalArgumentException if the value is out of range; the message gives the range
      */
     public NettyOptions withBulkIdle(Duration bulkIdle) {
         return copied().bulkIdle(bulkIdle).build();
     }
 
     /**
-     * Changes how many threads serve the connections.
+     * Changes the number of threads that serve the connections.
      *
-     * @param eventLoopThreads the new number
+     * @param eventLoopThreads the new number of threads
      * @return the changed copy
-     * @throws IllegalArgumentException if it is out of range, as the message says
+     * @throws IllegalArgumentException if the value is out of range; the message gives the range
      */
     public NettyOptions withEventLoopThreads(int eventLoopThreads) {
         return copied().eventLoopThreads(eventLoopThreads).build();
     }
 
     /**
-     * Changes whether the node's event loop runs on the first of these threads.
+     * Changes whether the node's event loop runs on the transport's first thread.
      *
-     * @param sharesThread false for a thread of the node's own
+     * @param sharesThread false to give the node its own thread
      * @return the changed copy
      */
     public NettyOptions withSharesThread(boolean sharesThread) {
@@ -190,9 +192,9 @@ public record NettyOptions(
     }
 
     /**
-     * Changes whether Linux's epoll is used directly if it is there.
+     * Changes whether to use Linux's native epoll where it is available.
      *
-     * @param nativeEpoll false for Java's NIO everywhere
+     * @param nativeEpoll false to use Java NIO on all platforms
      * @return the changed copy
      */
     public NettyOptions withNativeEpoll(boolean nativeEpoll) {
@@ -232,9 +234,9 @@ public record NettyOptions(
     }
 
     /**
-     * Collects options; each is described at the record's component of the same name.
+     * A builder of options. Each option is described at the record component of the same name.
      *
-     * @deprecated begin with {@link #defaults} and change what you need with the {@code with} methods
+     * @deprecated start with {@link #defaults} and change settings with the {@code with} methods
      */
     @Deprecated(since = "0.1")
     public static final class Builder {
@@ -308,10 +310,10 @@ public record NettyOptions(
         }
 
         /**
-         * Sets {@link NettyOptions#reconnectMin} and {@link NettyOptions#reconnectMax}; 20 ms and 2 s if it is not called.
+         * Sets {@link NettyOptions#reconnectMin} and {@link NettyOptions#reconnectMax}. The defaults are 20 ms and 2 s.
          *
-         * @param reconnectMin the first pause
-         * @param reconnectMax the longest
+         * @param reconnectMin the initial backoff
+         * @param reconnectMax the maximum backoff
          * @return this
          */
         public Builder reconnect(Duration reconnectMin, Duration reconnectMax) {
@@ -365,10 +367,10 @@ public record NettyOptions(
         }
 
         /**
-         * Makes the options.
+         * Builds the options.
          *
          * @return the options
-         * @throws IllegalArgumentException if anything is wrong; the message names all of it
+         * @throws IllegalArgumentException if any option is invalid; the message lists all problems
          */
         public NettyOptions build() {
             return new NettyOptions(

@@ -9,23 +9,27 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The Netty that the application brings: 4.1 or 4.2, whole, and of one version. Uses no class of it, which may be missing. */
+/**
+ * Checks that the application's Netty is 4.1 or 4.2, complete, and of a single version. This class references no Netty
+ * class, because Netty may be missing.
+ */
 final class NettyVersion {
 
     private static final Logger LOG = LoggerFactory.getLogger(NettyVersion.class);
 
-    private static final Version OLDEST = Version.parse("4.1.85.Final"); // the tests run with it, too
+    private static final Version OLDEST = Version.parse("4.1.85.Final"); // the tests also run with this version
     private static final Version NEXT_LINE = Version.parse("4.2");
 
     /**
-     * A part of Netty.
+     * A Netty artifact.
      *
-     * @param example a class in it that needs none of the other parts
-     * @param inner whether it works with its own line only; the others work with an inner Netty of a later line too
+     * @param example a class of the artifact that depends on no other artifact
+     * @param inner whether it works only with its own release line; the other artifacts also work with inner artifacts
+     *     of a later line
      */
     record Artifact(String id, String example, boolean inner) {}
 
-    /** What the transport needs, itself or by way of another. */
+    /** The transport's direct and transitive dependencies. */
     static final List<Artifact> NEEDED = List.of(
             new Artifact("netty-common", "io.netty.util.Version", true),
             new Artifact("netty-buffer", "io.netty.buffer.Unpooled", true),
@@ -39,9 +43,9 @@ final class NettyVersion {
     private NettyVersion() {}
 
     /**
-     * Finds out whether the transport can run with it.
+     * Checks that the transport can run with the available Netty.
      *
-     * @throws IOException if it cannot, naming what is there, what would do, and how to get it
+     * @throws IOException if it cannot; the message names the versions found, the versions required and the fix
      */
     static void check() throws IOException {
         List<String> missing = new ArrayList<>();
@@ -67,7 +71,7 @@ final class NettyVersion {
                     + " dev.multipaxos:paxos-transport-netty depends on, or add it");
         }
         if (versions.isEmpty()) {
-            return; // packed anew, as into one jar with everything: nothing tells its version any more
+            return; // Netty was repackaged, for example into a fat jar, so its version is unknown
         }
         String remedy = " (" + String.join(", ", found) + "): use one version for all of them, " + OLDEST
                 + " or later, by importing io.netty:netty-bom before other BOMs";
@@ -82,7 +86,7 @@ final class NettyVersion {
         }
     }
 
-    /** {@return null if it cannot be known} */
+    /** {@return the version of the class's artifact, or null if it is unknown} */
     private static @Nullable Version version(Class<?> example) {
         Module module = example.getModule();
         if (module.isNamed()) {
@@ -91,7 +95,7 @@ final class NettyVersion {
         Package jar = example.getPackage();
         String title = jar.getImplementationTitle();
         String version = jar.getImplementationVersion();
-        boolean isNettys = title != null && title.startsWith("Netty/"); // else it is the version of an application
+        boolean isNettys = title != null && title.startsWith("Netty/"); // otherwise the version is the application's
         return isNettys && version != null ? Version.parse(version) : null;
     }
 }

@@ -25,27 +25,34 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.event.Level;
 
 /**
- * A client of a cluster, for processes that are no members. It knows some addresses, finds the leader and follows it when it
- * changes, and numbers its commands in a session of the cluster, so that each is executed at most once however often it has to
- * be sent.
+ * A client of a cluster, for processes that are not members. Starting from a few addresses, it finds the leader and
+ * follows leader changes. It numbers its commands within a session, so each is executed at most once, however often it
+ * is retried.
  *
- * <p>Calls are asynchronous: whatever is submitted while an earlier flush is under way leaves in one frame. Commands that are
- * open at the same time may be executed in any order; to have an order, wait for the answer of the first.
+ * <p>Calls are asynchronous. Calls submitted while a flush is in progress are batched into one frame. Concurrent
+ * commands may be executed in any order. To order two commands, wait for the result of the first.
  *
- * <p><b>Threads.</b> All methods may be called from any thread, and none of them but {@link #close} waits. Futures are completed
- * on the thread that reads the answers, {@code paxos-client-N}: what is chained to them holds up everything else of the client, so it must be
- * quick, or use the {@code Async} variants. To wait there for a call that is not done ({@code join}, {@code get}) throws an {@link
- * IllegalStateException} at once. While a callback waits in another way the deadlines of all calls are kept, on a second thread, {@code
- * paxos-client-callbacks}, which then also runs the other callbacks. All threads are daemons.
+ * <p><b>Threads.</b> All methods may be called from any thread, and only {@link #close} blocks. Futures complete on the
+ * thread that reads the responses, {@code paxos-client-N}. Chained stages block the whole client, so they must be fast,
+ * or use the {@code Async} variants. Waiting on that thread for an incomplete call ({@code join}, {@code get})
+ * immediately throws an {@link IllegalStateException}. While a callback blocks in another way, a second thread, {@code
+ * paxos-client-callbacks}, enforces the deadlines of all calls and runs the other callbacks. All threads are daemons.
  *
- * <p><b>Failures.</b> Futures fail with a {@link PaxosException}, whose kind says what is true, above all whether a command may
- * have been executed: {@link PaxosException.Overloaded} at once, {@link PaxosException.Unavailable} if it never left,
- * {@link PaxosException.OutcomeUnknown} at the deadline if it did, {@link PaxosException.DiskFull} if no member had room for it
- * until then (a cluster of one says so at once), {@link PaxosException.SessionExpired} if the cluster has
- * forgotten the session, {@link PaxosException.NodeStopped} if the client was closed.
+ * <p><b>Failures.</b> Futures fail with a {@link PaxosException}, whose type shows whether a command may have been
+ * executed:
  *
- * @param <C> commands, and queries
- * @param <R> their answers
+ * <ul>
+ *   <li>{@link PaxosException.Overloaded}, immediately, if the call exceeds a limit on pending calls;
+ *   <li>{@link PaxosException.Unavailable} if the command was never sent;
+ *   <li>{@link PaxosException.OutcomeUnknown}, at the deadline, if it was sent;
+ *   <li>{@link PaxosException.DiskFull} if no member had disk space for it before the deadline (a single-node cluster
+ *       reports this immediately);
+ *   <li>{@link PaxosException.SessionExpired} if the cluster no longer has the session;
+ *   <li>{@link PaxosException.NodeStopped} if the client was closed.
+ * </ul>
+ *
+ * @param <C> the type of commands and queries
+ * @param <R> the result type
  */
 public final class PaxosClient<C, R> implements AutoCloseable {
 
@@ -72,7 +79,7 @@ public final class PaxosClient<C, R> implements AutoCloseable {
         EventLoops loops = new EventLoops(1, builder.nativeEpoll, "paxos-client", Level.DEBUG);
         Resolver resolver = new Resolver("paxos-client-resolver");
         callbacks = new Callbacks(loops.next(), room::isTaken, this::expire);
-        // twice: what is open may be queued again before its first copy is written
+        // The limit is doubled because a pending call may be queued again before its first copy is written.
         runtime =
                 new ClientRuntime<>(settings, loops, callbacks, resolver, 2 * builder.bytesMax + builder.frameBytesMax);
         thread = new ClientThread(settings, loops, resolver, callbacks, runtime, this::handOver, this::failSubmitted);
@@ -80,12 +87,12 @@ public final class PaxosClient<C, R> implements AutoCloseable {
     }
 
     /**
-     * Begins to describe a client.
+     * Creates a builder for a client.
      *
-     * @param commands how commands and queries become bytes, as on the members
-     * @param answers how answers become bytes, as on the members
-     * @param <C> commands, and queries
-     * @param <R> their answers
+     * @param commands the codec for commands and queries, the same as on the members
+     * @param answers the codec for results, the same as on the members
+     * @param <C> the type of commands and queries
+     * @param <R> the result type
      * @return a builder
      */
     public static <C, R> Builder<C, R> builder(Codec<C> commands, Codec<R> answers) {
@@ -93,98 +100,99 @@ public final class PaxosClient<C, R> implements AutoCloseable {
     }
 
     /**
-     * Puts a command into the log, with the client's deadline.
+     * Proposes a command with the client's default deadline.
      *
      * @param command the command
-     * @return its answer; see {@link #propose(Object, Duration)}
+     * @return the command's result; see {@link #propose(Object, Duration)}
      */
     public CompletableFuture<R> propose(C command) {
         return propose(command, deadline);
     }
 
     /**
-     * Puts a command into the log. It is sent again when it must, and executed at most once all the same.
+     * Proposes a command to the log. The client retries as needed, and the command is executed at most once.
      *
      * @param command the command
-     * @param deadline how long the caller waits
-     * @return its answer, or one of the failures in the description of this class
-     * @throws IllegalArgumentException if the encoded command is larger than {@link Builder#valueBytes}, or the deadline is not
-     *     positive
+     * @param deadline how long to wait for the result
+     * @return the command's result, or one of the failures listed in the class description
+     * @throws IllegalArgumentException if the encoded command is larger than {@link Builder#valueBytes}, or the
+     *     deadline is not positive
      */
     public CompletableFuture<R> propose(C command, Duration deadline) {
         return submit(null, null, command, deadline);
     }
 
     /**
-     * Puts a command into the log, with the client's deadline, and notes that its effects were seen.
+     * Proposes a command with the client's default deadline, and advances a bookmark for read-your-writes.
      *
      * @param command the command
-     * @param seen is raised to the command's slot, or a little higher, before the answer is told; reads {@linkplain
-     *     Freshness#after after} it see the command
-     * @return its answer; see {@link #propose(Object, Duration)}
+     * @param seen the bookmark, which is advanced to the command's slot or slightly beyond before the future completes;
+     *     reads {@linkplain Freshness#after after} it observe the command
+     * @return the command's result; see {@link #propose(Object, Duration)}
      */
     public CompletableFuture<R> propose(C command, Bookmark seen) {
         return propose(command, seen, deadline);
     }
 
     /**
-     * Puts a command into the log, and notes that its effects were seen.
+     * Proposes a command and advances a bookmark for read-your-writes.
      *
      * @param command the command
-     * @param seen as in {@link #propose(Object, Bookmark)}
-     * @param deadline how long the caller waits
-     * @return its answer; see {@link #propose(Object, Duration)}
+     * @param seen the bookmark, as in {@link #propose(Object, Bookmark)}
+     * @param deadline how long to wait for the result
+     * @return the command's result; see {@link #propose(Object, Duration)}
      */
     public CompletableFuture<R> propose(C command, Bookmark seen, Duration deadline) {
         return submit(null, Objects.requireNonNull(seen, "bookmark"), command, deadline);
     }
 
     /**
-     * Reads, with the client's deadline.
+     * Runs a query with the client's default deadline.
      *
-     * @param consistency how fresh it must be
-     * @param query for {@code StateMachine.query} on the members
-     * @return its answer; see {@link #read(Consistency, Object, Duration)}
+     * @param consistency the required consistency
+     * @param query the argument of {@code StateMachine.query} on the members
+     * @return the query's result; see {@link #read(Consistency, Object, Duration)}
      */
     public CompletableFuture<R> read(Consistency consistency, C query) {
         return read(consistency, query, deadline);
     }
 
     /**
-     * Reads. Nothing goes through the log.
+     * Runs a query, which does not go through the log.
      *
-     * @param consistency how fresh it must be; {@link Consistency#LOCAL} is answered by whichever member is connected; with {@link
-     *     Consistency#LEASE} the query may run twice there, the lease having ended meanwhile
-     * @param query for {@code StateMachine.query} on the members
-     * @param deadline how long the caller waits
-     * @return its answer, or {@link PaxosException.QueryFailed} if the state machine refuses, {@link PaxosException.Overloaded},
-     *     {@link PaxosException.Unavailable} or {@link PaxosException.NodeStopped}
-     * @throws IllegalArgumentException if the encoded query is larger than {@link Builder#valueBytes}, or the deadline is not
-     *     positive
+     * @param consistency the required consistency. The currently connected member serves {@link Consistency#LOCAL}.
+     *     With {@link Consistency#LEASE} the query may run twice if the lease expires while it runs
+     * @param query the argument of {@code StateMachine.query} on the members
+     * @param deadline how long to wait for the result
+     * @return the query's result, or {@link PaxosException.QueryFailed} if the state machine rejects it, {@link
+     *     PaxosException.Overloaded}, {@link PaxosException.Unavailable} or {@link PaxosException.NodeStopped}
+     * @throws IllegalArgumentException if the encoded query is larger than {@link Builder#valueBytes}, or the deadline
+     *     is not positive
      */
     public CompletableFuture<R> read(Consistency consistency, C query, Duration deadline) {
         return read(Freshness.of(consistency), query, deadline);
     }
 
     /**
-     * Reads, with the client's deadline.
+     * Runs a query with the given freshness and the client's default deadline.
      *
-     * @param freshness how fresh it must be
-     * @param query for {@code StateMachine.query} on the members
-     * @return its answer; see {@link #read(Freshness, Object, Duration)}
+     * @param freshness the required freshness
+     * @param query the argument of {@code StateMachine.query} on the members
+     * @return the query's result; see {@link #read(Freshness, Object, Duration)}
      */
     public CompletableFuture<R> read(Freshness freshness, C query) {
         return read(freshness, query, deadline);
     }
 
     /**
-     * Reads. What needs no leader, and is not {@link Consistency#LOCAL} alone, is answered by the member that is
-     * nearest: the first to answer when all are dialled. If it lags, the next one is asked.
+     * Runs a query with the given freshness. A read that needs no leader, other than plain {@link Consistency#LOCAL},
+     * goes to the nearest member: the first to respond when the client connects to all of them. If that member lags,
+     * the client tries the next one.
      *
-     * @param freshness how fresh it must be
-     * @param query for {@code StateMachine.query} on the members; it may run twice there
-     * @param deadline how long the caller waits
-     * @return as {@link #read(Consistency, Object, Duration)}
+     * @param freshness the required freshness
+     * @param query the argument of {@code StateMachine.query} on the members; it may run twice
+     * @param deadline how long to wait for the result
+     * @return the same as {@link #read(Consistency, Object, Duration)}
      * @throws IllegalArgumentException if the encoded query is larger than {@link Builder#valueBytes}, or the deadline
      *     is not positive
      */
@@ -197,17 +205,19 @@ public final class PaxosClient<C, R> implements AutoCloseable {
     }
 
     /**
-     * Tells somebody the answer to a query, and again each time when it has another one. The newest answer is always
-     * told, after lost connections and restarts of members, too; those in between may be passed over, and none is older
-     * than the one before. A member that cannot confirm its state is left within some seconds.
+     * Delivers the result of a query to a listener, and again whenever the result changes. The latest result is always
+     * delivered, even across lost connections and member restarts. Intermediate results may be skipped, and no result
+     * is older than the previous one. If a member cannot confirm its state, the client switches to another within a few
+     * seconds.
      *
-     * <p>The member asks its state machine again after commands that may concern the query ({@code
-     * StateMachine.topic}). A watch takes one of the calls that this client, and the member, may have open.
+     * <p>The member runs the query again after commands that may affect it ({@code StateMachine.topic}). A watch counts
+     * as one pending call on both this client and the member.
      *
-     * @param query for {@code StateMachine.query} on the members
-     * @param listener is told, on the threads that complete this client's futures. If it throws, that is logged, and it
-     *     is told the next answer. A query that fails is logged, too, and asked again, each time after a longer pause
-     * @return ends it; it also ends with the client
+     * @param query the argument of {@code StateMachine.query} on the members
+     * @param listener receives the results on the threads that complete this client's futures. If it throws, the
+     *     exception is logged and the listener still receives the next result. A failed query is also logged, and is
+     *     retried with increasing backoff
+     * @return a handle that ends the watch; closing the client also ends it
      * @throws IllegalArgumentException if the encoded query is larger than {@link Builder#valueBytes}
      */
     public Watch watch(C query, Consumer<? super R> listener) {
@@ -266,12 +276,12 @@ public final class PaxosClient<C, R> implements AutoCloseable {
     }
 
     /**
-     * Changes who the members of the cluster are, as {@link dev.multipaxos.PaxosNode#members} does on a member. Each
-     * change takes one of the calls that this client may have open.
+     * Returns the interface for changing the cluster's membership, like {@link dev.multipaxos.PaxosNode#members} on a
+     * member. Each change counts as one pending call of this client.
      *
-     * @return what asks for changes. A change has the deadline of {@link Members}, not that of this client; its future
-     *     fails as is said there, or with {@link PaxosException.Overloaded} or {@link PaxosException.NodeStopped}, and
-     *     is completed like those of the other calls
+     * @return the interface for membership changes. A change uses the deadline of {@link Members}, not that of this
+     *     client. Its future completes like those of other calls, and fails as described there or with {@link
+     *     PaxosException.Overloaded} or {@link PaxosException.NodeStopped}
      */
     public Members members() {
         return Members.by(this::change);
@@ -285,10 +295,10 @@ public final class PaxosClient<C, R> implements AutoCloseable {
     }
 
     /**
-     * Asks who the members are, with the client's deadline.
+     * Lists the members, with the client's default deadline.
      *
-     * <p>The response comes from a node that is in contact with a leader and has caught up. If the connected member knows
-     * no leader for two seconds, the result is its own view, with leader 0 and {@code settled} false.
+     * <p>The response comes from a node that is in contact with a leader and has caught up. If the connected member
+     * knows no leader for two seconds, the result is its own view, with leader 0 and {@code settled} false.
      *
      * @return the members; or {@link PaxosException.Unavailable}, {@link PaxosException.Overloaded} or {@link
      *     PaxosException.NodeStopped}
@@ -312,7 +322,7 @@ public final class PaxosClient<C, R> implements AutoCloseable {
     }
 
     static long deadlineNanos(Duration deadline) {
-        // Longer than a day is for ever enough, and nanoseconds do not overflow.
+        // A cap of one day is long enough in practice and keeps the nanoseconds from overflowing.
         return System.nanoTime() + (deadline.compareTo(DEADLINE_MAX) < 0 ? deadline : DEADLINE_MAX).toNanos();
     }
 
@@ -345,11 +355,11 @@ public final class PaxosClient<C, R> implements AutoCloseable {
     }
 
     /**
-     * Fails what is open, ends the session at the cluster if that takes no longer than half a second, closes the connection and
-     * joins every thread. Does nothing when called again.
+     * Closes the client: fails the pending calls, spends up to half a second closing the session on the cluster, closes
+     * the connection and joins all threads. Further calls have no effect.
      *
-     * <p>Callbacks that have not come back are waited for, but no longer than 10 s; a log entry then says where they are. In a callback
-     * of the client's it only begins the end, which another thread brings about.
+     * <p>This method waits up to 10 s for running callbacks and then logs where they are blocked. When called from one
+     * of the client's callbacks, it only starts the shutdown, which another thread completes.
      */
     @Override
     public void close() {
@@ -357,10 +367,10 @@ public final class PaxosClient<C, R> implements AutoCloseable {
     }
 
     /**
-     * Describes a client; {@link #servers} must be given.
+     * Configures a client. {@link #servers} is required.
      *
-     * @param <C> commands, and queries
-     * @param <R> their answers
+     * @param <C> the type of commands and queries
+     * @param <R> the result type
      */
     public static final class Builder<C, R> {
         private final Codec<C> commands;
@@ -384,9 +394,9 @@ public final class PaxosClient<C, R> implements AutoCloseable {
         }
 
         /**
-         * Says whom to ask first. Some of the members are enough; the client learns of the others.
+         * Sets the members to contact first. A subset is enough, because the client discovers the others.
          *
-         * @param servers {@code host:port} each
+         * @param servers the addresses, each as {@code host:port}
          * @return this
          */
         public Builder<C, R> servers(String... servers) {
@@ -395,9 +405,9 @@ public final class PaxosClient<C, R> implements AutoCloseable {
         }
 
         /**
-         * Changes how long a call may take that names no deadline; 10 s unless called.
+         * Sets the timeout of calls that specify no deadline. The default is 10 s.
          *
-         * @param deadline the deadline
+         * @param deadline the timeout
          * @return this
          */
         public Builder<C, R> deadline(Duration deadline) {
@@ -406,8 +416,9 @@ public final class PaxosClient<C, R> implements AutoCloseable {
         }
 
         /**
-         * Changes after how long without any answer the client tries another member; 1 s unless called. Each time in a row it
-         * doubles. Shorter finds a new leader sooner, longer spares a cluster that is only slow.
+         * Sets how long the client waits for any response before it tries another member. The default is 1 s, and the
+         * interval doubles with each consecutive retry. A shorter interval finds a new leader sooner. A longer one puts
+         * less load on a cluster that is merely slow.
          *
          * @param retryInterval the interval
          * @return this
@@ -418,9 +429,9 @@ public final class PaxosClient<C, R> implements AutoCloseable {
         }
 
         /**
-         * Changes how long a connection may take to be made, and then to be admitted; 2 s unless called.
+         * Sets the timeout for connecting, which applies again to the handshake. The default is 2 s.
          *
-         * @param connectDeadline the deadline
+         * @param connectDeadline the timeout
          * @return this
          */
         public Builder<C, R> connectDeadline(Duration connectDeadline) {
@@ -429,10 +440,11 @@ public final class PaxosClient<C, R> implements AutoCloseable {
         }
 
         /**
-         * Changes how much may be open at a time; 4,096 calls and 16 MiB unless called. A call beyond it fails at once.
+         * Limits the pending calls. The default is 4,096 calls and 16 MiB. A call that exceeds a limit fails
+         * immediately.
          *
-         * @param calls calls
-         * @param bytes bytes of encoded commands and queries
+         * @param calls the maximum number of pending calls
+         * @param bytes the maximum total size of their encoded commands and queries
          * @return this
          */
         public Builder<C, R> inFlight(int calls, long bytes) {
@@ -442,10 +454,10 @@ public final class PaxosClient<C, R> implements AutoCloseable {
         }
 
         /**
-         * Changes the largest command or query; 1 MiB unless called. The same as {@link Limits#valueBytes} of the members: they refuse a
-         * command that is larger ({@link PaxosException.NotExecuted}).
+         * Sets the maximum size of a command or query. The default is 1 MiB. It should equal the members' {@link
+         * Limits#valueBytes}, because they reject a larger command ({@link PaxosException.NotExecuted}).
          *
-         * @param valueBytes bytes, encoded
+         * @param valueBytes the encoded size in bytes
          * @return this
          */
         public Builder<C, R> valueBytes(int valueBytes) {
@@ -454,10 +466,10 @@ public final class PaxosClient<C, R> implements AutoCloseable {
         }
 
         /**
-         * Changes the largest frame; 4 MiB unless called. The same as {@link Limits#frameBytes} of the members: with less, a long answer costs
-         * the client its connection.
+         * Sets the maximum frame size. The default is 4 MiB. It should equal the members' {@link Limits#frameBytes}. If
+         * it is smaller, a large response closes the client's connection.
          *
-         * @param frameBytes bytes
+         * @param frameBytes the size in bytes
          * @return this
          */
         public Builder<C, R> frameBytes(int frameBytes) {
@@ -466,7 +478,7 @@ public final class PaxosClient<C, R> implements AutoCloseable {
         }
 
         /**
-         * Changes the group; 1 unless called.
+         * Sets the group to call. The default is 1.
          *
          * @param group the group's id
          * @return this
@@ -477,9 +489,9 @@ public final class PaxosClient<C, R> implements AutoCloseable {
         }
 
         /**
-         * Changes whether Linux's epoll is used directly if it is there; true unless called.
+         * Sets whether to use Linux's native epoll where it is available. The default is true.
          *
-         * @param nativeEpoll false for Java's NIO everywhere
+         * @param nativeEpoll false to use Java NIO on all platforms
          * @return this
          */
         public Builder<C, R> nativeEpoll(boolean nativeEpoll) {
@@ -488,9 +500,9 @@ public final class PaxosClient<C, R> implements AutoCloseable {
         }
 
         /**
-         * Has the client use TLS; without unless called.
+         * Enables TLS. By default the client uses plaintext.
          *
-         * @param tls who the client is, and whom it believes
+         * @param tls the client's identity and the certificates that it trusts
          * @return this
          */
         public Builder<C, R> tls(Tls tls) {
@@ -505,10 +517,10 @@ public final class PaxosClient<C, R> implements AutoCloseable {
         }
 
         /**
-         * Starts the client. It connects by itself; calls wait for that.
+         * Starts the client. It connects in the background, and calls wait for the connection.
          *
          * @return the running client
-         * @throws PaxosException.InvalidConfiguration if anything that was given makes no sense, naming all of it
+         * @throws PaxosException.InvalidConfiguration if any setting is invalid; the message lists all problems
          */
         public PaxosClient<C, R> start() {
             return new PaxosClient<>(this, settings());
@@ -518,7 +530,7 @@ public final class PaxosClient<C, R> implements AutoCloseable {
             return new HostClient(settings(), deadline, valueBytesMax, callsMax, bytesMax, nativeEpoll);
         }
 
-        /** Checks all that was given. */
+        /** Validates all settings. */
         private ClientSettings settings() {
             List<String> problems = new ArrayList<>();
             List<HostPort> addresses = new ArrayList<>();

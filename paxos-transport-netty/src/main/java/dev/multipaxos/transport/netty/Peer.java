@@ -5,12 +5,12 @@ import io.netty.channel.Channel;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The connections on which this node sends to another one: the ordinary one, which is always there, and those beside it
- * for what is long and for bulk, so that a heartbeat or a vote never stands behind a megabyte.
+ * The outbound connections to one peer: a permanent ordinary connection, and auxiliary ones for long frames and for
+ * bulk data, so that a heartbeat or vote never queues after a megabyte of data.
  */
 final class Peer implements PeerLink.Use {
 
-    /** Beyond these, or one frame, whoever sends bulk waits: what waits here is memory. */
+    /** Bounds the memory of queued bulk data. Beyond this size, or one frame if larger, the sender must wait. */
     private static final int BULK_BYTES_MAX = 1 << 20;
 
     private final int node;
@@ -18,19 +18,17 @@ final class Peer implements PeerLink.Use {
     private final PeerLink ordinary;
     private final SideLink longFrames;
     private final SideLink bulk;
-    private volatile boolean takesLongFrames; // apart, that is; a node of an earlier version does not
-    private volatile boolean wanted = true; // whether it is to be connected
+    private volatile boolean takesLongFrames; // on a separate connection; earlier versions do not
+    private volatile boolean wanted = true; // whether the peer should be connected
     private volatile HostPort address;
     private volatile boolean connected;
-    private boolean apart; // whether long frames go on their own connection now; the sending thread's
+    private boolean apart; // Whether long frames currently use their own connection. Owned by the sending thread.
 
     /**
-     * Makes the connections; none is dialled yet.
+     * Creates the links without connecting them.
      *
-     * @param shared what they share with those to other nodes
-     * @param node the node
-     * @param address where the node is
-     * @param frameBytesMax the largest frame, which always finds room
+     * @param shared the resources shared with the links to other nodes
+     * @param frameBytesMax the maximum frame size, which always fits into the queue
      */
     Peer(PeerLink.Shared shared, int node, HostPort address, int frameBytesMax) {
         this.node = node;
@@ -43,13 +41,13 @@ final class Peer implements PeerLink.Use {
         bulk = new SideLink(shared, node, address, Frame.BULK_HELLO, bulkBytesMax, this::isWanted);
     }
 
-    /** Dials, unless that was done and is still going on. Any thread. */
+    /** Starts connecting unless already started. May be called from any thread. */
     void start() {
         wanted = true;
         ordinary.start();
     }
 
-    /** Sends and dials no more, until it is started again. Any thread. */
+    /** Stops sending and connecting until the next {@link #start}. May be called from any thread. */
     void end() {
         wanted = false;
         ordinary.end();
@@ -57,7 +55,7 @@ final class Peer implements PeerLink.Use {
         bulk.end();
     }
 
-    /** Drops what was sent and not flushed. */
+    /** Drops the frames that were queued but not flushed. */
     void discard() {
         ordinary.writeQueue().discard();
         longFrames.writeQueue().discard();
@@ -82,7 +80,7 @@ final class Peer implements PeerLink.Use {
         ordinary.nudge();
     }
 
-    /** Sends and dials no more, for ever. Any thread. */
+    /** Stops sending and connecting permanently. May be called from any thread. */
     void close() {
         ordinary.close();
         longFrames.close();
@@ -90,11 +88,11 @@ final class Peer implements PeerLink.Use {
     }
 
     /**
-     * Says on which connection a frame goes. Long ones begin to go apart only between two flushes, so that those of a
-     * turn keep their order.
+     * Selects the connection for a frame. Long frames switch to their own connection only between two flushes, so the
+     * frames of one turn stay in order.
      *
-     * @param bytes its length
-     * @return where it is to wait
+     * @param bytes the frame's length
+     * @return the write queue of that connection
      */
     WriteQueue writeQueue(int bytes) {
         if (bytes <= Frame.SHORT_BYTES_MAX) {

@@ -16,12 +16,12 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One question to an address, asked as a client does. Of a name with several addresses each is dialled until one takes
- * the connection.
+ * A single request to an address, sent as a client. If a name resolves to several addresses, each is tried until one
+ * accepts the connection.
  *
  * <p>Owned by one event loop.
  */
-@SuppressWarnings("FutureReturnValueIgnored") // what fails closes the channel, and that is heard
+@SuppressWarnings("FutureReturnValueIgnored") // A failed operation closes the channel, and the close is handled.
 final class Question {
 
     private final PeerLink.Shared shared;
@@ -33,22 +33,22 @@ final class Question {
     private final Consumer<Question> onEnd;
     private final EventLoop loop;
 
-    private @Nullable InetSocketAddress first; // that was dialled
+    private @Nullable InetSocketAddress first; // the first address that was tried
     private @Nullable Channel channel;
     private @Nullable ScheduledFuture<?> limit;
     private boolean ended;
-    private boolean withoutTls; // the next time
+    private boolean withoutTls; // applies to the next attempt
 
     /**
-     * Makes a question that is not asked yet.
+     * Creates the request without sending it.
      *
-     * @param shared what it shares with the connections to nodes
-     * @param to where it goes
-     * @param hello the greeting
-     * @param body the frame that asks
-     * @param frameBytesMax the largest answer
-     * @param answer is told what comes of it, on the event loop
-     * @param onEnd is told just before
+     * @param shared the resources shared with the peer connections
+     * @param to the destination
+     * @param hello the handshake message
+     * @param body the request frame
+     * @param frameBytesMax the maximum size of the response
+     * @param answer receives the outcome on the event loop
+     * @param onEnd is called just before the outcome is delivered
      */
     Question(
             PeerLink.Shared shared,
@@ -68,7 +68,10 @@ final class Question {
         this.loop = shared.loops().next();
     }
 
-    /** Asks. All of it takes no longer than a connection may take to be made, and then to be admitted. Any thread. */
+    /**
+     * Sends the request. The whole exchange is limited to the connect timeout plus the handshake timeout. May be called
+     * from any thread.
+     */
     void ask() {
         long millis = 2 * shared.options().handshakeDeadline().toMillis();
         loop.execute(() -> {
@@ -78,7 +81,7 @@ final class Question {
         });
     }
 
-    /** The transport ends. Any thread. */
+    /** Fails the request because the transport is closing. May be called from any thread. */
     void close() {
         loop.execute(() -> giveUp("this node's transport was closed before an answer came"));
     }
@@ -114,7 +117,7 @@ final class Question {
                 });
     }
 
-    /** {@return whether it goes on until now; from now on it does not} */
+    /** Marks the request as complete. Returns whether it was still pending. */
     private boolean end() {
         if (ended) {
             return false;
@@ -127,7 +130,7 @@ final class Question {
         return true;
     }
 
-    /** There will be no answer; whoever calls this sees to the connection. */
+    /** Fails the request. The caller is responsible for closing the connection. */
     private void fail(String why) {
         if (end()) {
             answer.failed(to + ": " + why);
@@ -148,7 +151,7 @@ final class Question {
         }
     }
 
-    /** The connection on which it is asked. */
+    /** The connection that carries the request. */
     private final class Dialled extends Connection {
 
         private final InetSocketAddress address;
@@ -202,12 +205,12 @@ final class Question {
             send(context, Frame.DATA, body);
         }
 
-        /** {@return what a member says that refuses by a greeting; null if it does not} */
+        /** {@return the reason if the member's hello is a refusal, otherwise null} */
         private @Nullable String refusal(Bytes theirs) {
             try {
                 return HelloCodec.decode(theirs) instanceof Hello.Refusal refusal ? refusal.reason() : null;
             } catch (WireException e) {
-                return null; // the answer will tell who it is
+                return null; // the response will identify the remote side
             }
         }
 

@@ -14,9 +14,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Looks names up, on a thread of its own: the system's lookup blocks, for many seconds if a name server is away, and must not
- * stop an event loop meanwhile. The thread ends when it has had nothing to do for a while. At most one lookup of each
- * caller is in the queue.
+ * Resolves host names on a dedicated thread. The system's lookup blocks, for many seconds if a name server is down, and
+ * must not stall an event loop. The thread exits after an idle period. Each caller has at most one lookup queued.
  */
 final class Resolver implements AutoCloseable {
 
@@ -25,7 +24,7 @@ final class Resolver implements AutoCloseable {
     private static final long LAST_LOOKUP_SECONDS_MAX = 30;
 
     private final ThreadPoolExecutor lookups;
-    private volatile @Nullable Thread worker; // the last one, once there was a lookup
+    private volatile @Nullable Thread worker; // the most recent thread; null before the first lookup
 
     Resolver(String threadName) {
         lookups = new ThreadPoolExecutor(1, 1, IDLE_SECONDS, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), task -> {
@@ -39,12 +38,11 @@ final class Resolver implements AutoCloseable {
     }
 
     /**
-     * Looks a name up; a literal address needs no look.
+     * Resolves a name. A literal address needs no lookup.
      *
-     * @param address what to look up
-     * @param attempt chooses among several addresses of one name, so that all get their turn
-     * @param loop where {@code then} runs
-     * @param then gets the address, or the reason why there is none
+     * @param attempt selects among several addresses of one name, so that all are tried in turn
+     * @param loop the event loop that runs {@code then}
+     * @param then receives the address or the failure
      */
     void resolve(
             HostPort address,
@@ -69,7 +67,7 @@ final class Resolver implements AutoCloseable {
         } catch (UnknownHostException e) {
             then.accept(null, e);
             return;
-        } catch (RuntimeException e) { // of a security manager, or of the application's own resolver
+        } catch (RuntimeException e) { // from a security manager or the application's own resolver
             UnknownHostException failed = new UnknownHostException(address.host() + ": " + e);
             failed.initCause(e);
             then.accept(null, failed);
@@ -78,7 +76,7 @@ final class Resolver implements AutoCloseable {
         then.accept(new InetSocketAddress(found[Math.floorMod(attempt, found.length)], address.port()), null);
     }
 
-    /** Drops what waits, and waits for the lookup that runs: the system offers no way to stop it. */
+    /** Drops the queued lookups and waits for the running one, which the system cannot cancel. */
     @Override
     public void close() {
         lookups.shutdownNow();
@@ -89,7 +87,7 @@ final class Resolver implements AutoCloseable {
                 Thread last = worker;
                 if (lookups.awaitTermination(deadline - System.nanoTime(), TimeUnit.NANOSECONDS)) {
                     if (last != null) {
-                        EventLoops.join(last); // a terminated executor's thread may still be on its way out
+                        EventLoops.join(last); // a terminated executor's thread may still be exiting
                     }
                 } else {
                     LOG.warn(

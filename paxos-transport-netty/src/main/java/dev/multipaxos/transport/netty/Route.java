@@ -1,19 +1,19 @@
 package dev.multipaxos.transport.netty;
 
-/** The way to the member that a client's calls go to, as those calls see it. Owned by one event loop. */
+/** The link to the member that serves a client's calls, as seen by those calls. Owned by one event loop. */
 interface Route {
 
     boolean isConnected();
 
-    /** {@return whether that member knows reads that need no leader, and those of a certain age} */
+    /** {@return whether the member supports leaderless reads and reads with bounded staleness} */
     boolean knowsReads();
 
-    /** Something was answered: the next trouble is the first one. */
+    /** Records a response, so that the next failure counts as the first. */
     void progress();
 
-    /** Waits a moment: whoever answers is not ready. */
+    /** Backs off briefly because the member is not ready. */
     void pause();
 
-    /** Looks for a better member. */
+    /** Switches to another member. */
     void leave(String why);
 }

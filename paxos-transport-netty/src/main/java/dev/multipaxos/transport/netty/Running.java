@@ -11,23 +11,22 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /**
- * What exists of a transport from its start to its close.
+ * The state of a transport between start and close.
  *
- * @param listening the port
- * @param accepted the connections that others dial there
- * @param links what the connections share that this node dials
+ * @param listening the server channel
+ * @param accepted the inbound connections
+ * @param links the resources shared by the outbound connections
  */
 record Running(Channel listening, Accepted accepted, PeerLink.Shared links) {
 
     private static final Logger LOG = LoggerFactory.getLogger(NettyTransport.class);
 
     /**
-     * Listens.
+     * Starts listening on an address.
      *
-     * @param address where
-     * @param accepted takes those who come
-     * @param certificates makes TLS; null: without
-     * @throws IOException if that is not possible; the message names the address, and nothing is left behind
+     * @param accepted handles inbound connections
+     * @param certificates the TLS context, or null for plaintext
+     * @throws IOException if listening fails; the message names the address, and all resources are released
      */
     static Running start(
             HostPort address,
@@ -50,7 +49,7 @@ record Running(Channel listening, Accepted accepted, PeerLink.Shared links) {
         if (certificates != null) {
             try {
                 certificates.begin(() -> Greetings.node(receiver.hello(0)));
-            } catch (Throwable failure) { // no thread can be had, for instance
+            } catch (Throwable failure) { // for example, a thread cannot be created
                 loops.close();
                 certificates.close();
                 throw failure;
@@ -76,7 +75,7 @@ record Running(Channel listening, Accepted accepted, PeerLink.Shared links) {
         }
     }
 
-    /** {@return the port that is listened on} */
+    /** {@return the listening port} */
     int port() {
         return ((InetSocketAddress) listening.localAddress()).getPort();
     }
@@ -85,7 +84,7 @@ record Running(Channel listening, Accepted accepted, PeerLink.Shared links) {
         return links.loops();
     }
 
-    /** Joins every thread. Whoever dials or asks was told to stop before. */
+    /** Joins all threads. Outbound connections and requests must have been stopped before. */
     void close() {
         accepted.closeAll();
         links.resolver().close();

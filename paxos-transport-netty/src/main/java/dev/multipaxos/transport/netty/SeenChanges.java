@@ -3,15 +3,15 @@ package dev.multipaxos.transport.netty;
 import dev.multipaxos.wire.ClientMessage;
 
 /**
- * The most that any member has told a client of the changes of the members. Who knows less may be behind, or belong to a
- * cluster that an old command has founded a second time, on empty directories: it cannot tell what was written last. Owned by
- * the client's event loop.
+ * The latest membership version that any member has reported to a client. A member with an older version may be
+ * lagging, or may belong to a cluster that an old command line bootstrapped again on empty directories. Either way it
+ * cannot report the latest writes. Owned by the client's event loop.
  */
 final class SeenChanges {
 
-    /** What all connections of a client have heard together. */
+    /** The state shared by all connections of a client. */
     private static final class Most {
-        /** As in the latest description: 0 before the first change. */
+        /** The version in the latest description, or 0 before the first change. */
         private long version;
 
         private long first;
@@ -19,7 +19,7 @@ final class SeenChanges {
 
     private final Most most;
 
-    /** Whether the member that is connected knows less. */
+    /** Whether the connected member has an older version. */
     private boolean behind;
 
     SeenChanges() {
@@ -30,17 +30,17 @@ final class SeenChanges {
         this.most = most;
     }
 
-    /** {@return the same for another connection of the client} */
+    /** {@return a tracker for another connection of the same client} */
     SeenChanges beside() {
         return new SeenChanges(most);
     }
 
-    /** A member is connected, and has told nothing yet. */
+    /** Records a connection to a member that has not yet reported its version. */
     void connected(boolean knowsChanges) {
         behind = !knowsChanges && most.version > 0;
     }
 
-    /** The member that is connected tells what it knows. {@return whether it can belong to the cluster of those before} */
+    /** Records the connected member's description. Returns whether it can be in the same cluster as earlier ones. */
     boolean hear(ClientMessage.Description said) {
         if (most.first != 0 && said.firstChange() != 0 && said.firstChange() != most.first) {
             return false;
@@ -53,7 +53,7 @@ final class SeenChanges {
         return true;
     }
 
-    /** {@return whether the member that is connected knows less than another one did} */
+    /** {@return whether the connected member has an older version than another member reported} */
     boolean isBehind() {
         return behind;
     }

@@ -11,12 +11,12 @@ import io.netty.channel.ChannelHandlerContext;
 import org.jspecify.annotations.Nullable;
 
 /** A client's connection to a member. */
-@SuppressWarnings("FutureReturnValueIgnored") // what fails closes the channel, and that is heard
+@SuppressWarnings("FutureReturnValueIgnored") // A failed operation closes the channel, and the close is handled.
 final class ServerConnection extends Connection {
 
-    /** What happens on the connection, on its event loop. */
+    /** Receives the connection's events on its event loop. */
     interface Listener {
-        /** {@return the cluster that the client has to do with, or 0 if it does not know yet} */
+        /** {@return the id of the client's cluster, or 0 if it is not known yet} */
         long cluster();
 
         /** {@return why the client must not use a server with this instance id; null if it may} */
@@ -30,10 +30,10 @@ final class ServerConnection extends Connection {
 
         void onBurstEnd();
 
-        /** Something is wrong with this server, for people. */
+        /** Reports a problem with this server as human-readable text. */
         void onTrouble(HostPort server, String what);
 
-        /** This server seems to speak no TLS. {@return whether it is dialled again without} */
+        /** Reports that this server appears not to support TLS. Returns whether the client reconnects in plaintext. */
         boolean goesWithoutTls(HostPort server);
 
         void onClosed(ServerConnection connection);
@@ -60,7 +60,7 @@ final class ServerConnection extends Connection {
         return channel;
     }
 
-    /** Closes at once; {@link Listener#onClosed} follows. */
+    /** Closes the connection immediately. {@link Listener#onClosed} follows. */
     void hangUp() {
         closeNow(channel);
     }

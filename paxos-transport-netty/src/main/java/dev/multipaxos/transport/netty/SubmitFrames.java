@@ -9,15 +9,12 @@ import dev.multipaxos.wire.ReadTerms;
 import java.util.Arrays;
 import java.util.function.Predicate;
 
-/**
- * Puts a client's frames together, in one array that is used again and again: the writeQueue copies it. Owned by the client's event
- * loop.
- */
+/** Assembles a client's frames in one reused array, which the write queue copies. Owned by the client's event loop. */
 final class SubmitFrames {
 
-    /** A frame is closed at this size; more in one frame would delay the first of them. */
+    /** The size at which a frame is finished. More commands in one frame would delay the first of them. */
     private static final int COMMANDS_BYTES_MAX = 256 * 1024;
-    /** What a frame needs beside its commands, generously. */
+    /** A generous upper bound for the bytes of a frame other than its commands. */
     private static final int HEAD_BYTES_MAX = 1_024;
 
     private final int commandsBytesMax;
@@ -32,7 +29,7 @@ final class SubmitFrames {
                 writeQueue.offer(ClientCodec.head(message), ClientCodec.body(message)) == WriteQueue.Offer.QUEUED;
     }
 
-    /** Makes frames for several groups, whose ids never repeat; {@link #sendTo} says where they go. */
+    /** Creates frames for several groups, with ids that never repeat. {@link #sendTo} sets their destination. */
     SubmitFrames(int frameBytesMax) {
         this.commandsBytesMax = Math.min(COMMANDS_BYTES_MAX, frameBytesMax - HEAD_BYTES_MAX);
     }
@@ -42,7 +39,7 @@ final class SubmitFrames {
         return frameBytesMax - HEAD_BYTES_MAX - Commands.OVERHEAD_BYTES;
     }
 
-    /** {@return the id of the frame that is being put together} */
+    /** {@return the id of the frame that is being assembled} */
     long id() {
         return lastId + 1;
     }
@@ -60,7 +57,7 @@ final class SubmitFrames {
         bytes = Commands.write(command, commands, bytes);
     }
 
-    /** Queues the commands that were added, if any. {@return false if there is no room for them} */
+    /** Queues the added commands, if any. Returns false if the queue is full. */
     boolean send() {
         if (bytes == 0) {
             return true;
@@ -71,18 +68,18 @@ final class SubmitFrames {
         return offer(new ClientMessage.Submit(lastId, body));
     }
 
-    /** Queues a query under the next id. {@return false if there is no room for it} */
+    /** Queues a query under the next id. Returns false if the queue is full. */
     boolean send(ReadTerms terms, long known, Bytes query) {
         lastId++;
         return offer(new ClientMessage.Query(lastId, terms, known, query));
     }
 
-    /** Queues a message that has no id of its own here. {@return false if there is no room for it} */
+    /** Queues a message without assigning an id. Returns false if the queue is full. */
     boolean offer(ClientMessage message) {
         return queue.test(message);
     }
 
-    /** The next frames go to something that copies them, and says whether it had room. */
+    /** Sets the destination of subsequent frames. It must copy them and return whether it had capacity. */
     void sendTo(Predicate<ClientMessage> other) {
         queue = other;
     }

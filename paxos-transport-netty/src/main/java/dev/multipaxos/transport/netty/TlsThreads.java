@@ -12,8 +12,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Does for TLS what takes long: the signatures of handshakes, so that no heartbeat waits for them, and looking at the
- * files. There are two threads, so that a disk that hangs stops no handshake. They exist once there is something to do.
+ * Runs the slow parts of TLS: handshake signatures, so that they delay no heartbeat, and polling the certificate files.
+ * There are two threads, so a hung disk does not block handshakes. The threads start on demand.
  */
 final class TlsThreads implements Executor, AutoCloseable {
 
@@ -39,19 +39,19 @@ final class TlsThreads implements Executor, AutoCloseable {
         work.execute(task);
     }
 
-    /** Has a task run over and over, until this is closed. It throws nothing. */
+    /** Runs a task periodically until this executor is closed. The task must not throw. */
     @SuppressWarnings("FutureReturnValueIgnored") // the task throws nothing
     void repeat(Runnable task, Duration interval) {
         work.scheduleWithFixedDelay(task, interval.toMillis(), interval.toMillis(), TimeUnit.MILLISECONDS);
     }
 
-    /** {@return whether something waits for a thread} */
+    /** {@return whether a due task is waiting for a thread} */
     boolean isBusy() {
         return work.getQueue().stream()
                 .anyMatch(task -> task instanceof Delayed later && later.getDelay(TimeUnit.NANOSECONDS) <= 0);
     }
 
-    /** Drops what waits, and waits for what runs, unless a disk hangs. */
+    /** Drops the queued tasks and waits for the running ones, with a timeout in case a disk hangs. */
     @Override
     public void close() {
         work.shutdownNow();
@@ -60,7 +60,7 @@ final class TlsThreads implements Executor, AutoCloseable {
         while (true) {
             try {
                 if (work.awaitTermination(deadline - System.nanoTime(), TimeUnit.NANOSECONDS)) {
-                    started.forEach(EventLoops::join); // a terminated executor's threads may still be on their way out
+                    started.forEach(EventLoops::join); // a terminated executor's threads may still be exiting
                 } else {
                     LOG.warn(
                             "a file with certificates is still being read after {} s; its thread is left behind",

@@ -1,4 +1,4 @@
-/** TCP, with Netty: how members and clients reach each other. Frames are described in {@code docs/internals/transport.md}. */
+/** The Netty-based TCP transport for members and clients. {@code docs/internals/transport.md} describes the frames. */
 @NullMarked
 package dev.multipaxos.transport.netty;
 
