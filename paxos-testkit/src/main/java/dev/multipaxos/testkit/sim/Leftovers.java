@@ -18,14 +18,14 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a node still holds though nothing is under way: calls that nobody ends, bytes that were never given back,
- * entries for those who have gone. It walks through all that a node consists of and knows none of it: whatever can
- * count or hold something must be found empty, or zero, at one look at least. What may last is named in {@link
- * Lasting}, so a new field is given back or explained.
+ * Detects leaks in an idle node: calls that never complete, bytes that are never released, and entries for departed
+ * peers or clients. It walks the node's object graph by reflection. Every counter and collection must be zero or empty
+ * in at least one scan. {@link Lasting} lists the exceptions, so a new field must be either released or explained
+ * there.
  */
 final class Leftovers {
 
-    /** A field that can be left with something in it. */
+    /** A field that could leak. */
     private record Place(Field field, String name, boolean counts) {}
 
     private static final String OURS = "dev.multipaxos.";
@@ -41,13 +41,13 @@ final class Leftovers {
 
     private @Nullable Map<String, Long> least;
 
-    /** {@return whether the library lets its parts be seen; on the module path it does not} */
+    /** {@return whether the library's fields are open to reflection, which they are not on the module path} */
     static boolean canLook() {
         Class<?> node = SteppedNode.class;
         return node.getModule().isOpen(node.getPackageName(), Leftovers.class.getModule());
     }
 
-    /** Looks at everything that can be reached from these. */
+    /** Scans all objects reachable from the roots. */
     void look(List<Object> roots) {
         Map<String, Long> found = new TreeMap<>();
         Set<Object> seen = Collections.newSetFromMap(new IdentityHashMap<>());
@@ -66,7 +66,7 @@ final class Leftovers {
         }
     }
 
-    /** {@return whether everything was empty at one look or another} */
+    /** {@return whether every field was empty in at least one scan} */
     boolean areNone() {
         return least != null && least.isEmpty();
     }

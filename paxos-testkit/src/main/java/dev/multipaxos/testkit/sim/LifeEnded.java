@@ -1,8 +1,8 @@
 package dev.multipaxos.testkit.sim;
 
 /**
- * The power fails while a state machine with a store of its own is at work. An error, so that neither the application
- * nor the library takes it for something that it could deal with.
+ * Simulates a power loss while a state machine with its own store is running. It is an {@link Error} so that neither
+ * the application nor the library treats it as recoverable.
  */
 final class LifeEnded extends Error {
     private static final long serialVersionUID = 1;

@@ -8,7 +8,7 @@ final class Lifeline {
     private final Svg doing = new Svg();
     private Trace.Standing now;
     private double since;
-    private double forcingSince = -1; // negative: it is not
+    private double forcingSince = -1; // negative if no fsync is in progress
     private double pausedSince = -1;
 
     Lifeline(double x, double top, Trace.Standing first) {
@@ -17,7 +17,7 @@ final class Lifeline {
         this.now = first;
     }
 
-    /** It goes up or down, begins or ceases to lead. */
+    /** Records that the node starts, stops, becomes leader or steps down. */
     void turns(double y, Step.Kind kind) {
         close(y);
         now = now.after(kind);
@@ -38,7 +38,7 @@ final class Lifeline {
         forcingSince = y;
     }
 
-    /** The force is over, one way or the other. */
+    /** Records the end of an fsync, successful or not. */
     void forced(double y) {
         if (forcingSince >= 0) {
             doing.line("forcing", x, forcingSince, x, y);
@@ -50,7 +50,7 @@ final class Lifeline {
         pausedSince = y;
     }
 
-    /** It does something, so it does not stand still. */
+    /** Records activity of the node, which ends any pause. */
     void actsAt(double y) {
         if (pausedSince >= 0 && y > pausedSince) {
             doing.line("paused", x, pausedSince, x, y);

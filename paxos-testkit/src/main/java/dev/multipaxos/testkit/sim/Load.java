@@ -19,28 +19,29 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A {@link Workload} as the simulation sees it: bytes. A command is
+ * Adapts a {@link Workload} to the byte commands of the simulation. A command has this layout:
  *
- * <pre>{@code u64 id | u32 length of the padding | padding | what the workload's codec made}</pre>
+ * <pre>{@code u64 id | u32 length of the padding | padding | output of the workload's codec}</pre>
  *
- * so that each is known wherever it shows up, and is as long as the seed wants it. What clients saw is recorded, and checked at
- * the end.
+ * <p>The id identifies the command wherever it appears, and the padding gives it the size that the seed chose. The
+ * clients' history is recorded and checked at the end.
  */
 final class Load<C, R extends @Nullable Object> {
 
     private static final int HEAD_BYTES = 12;
-    private static final long SEARCH_STEPS_MAX = 100_000; // for each register or so; beyond it is not decided
+    // per partition, such as a register; a longer search is inconclusive
+    private static final long SEARCH_STEPS_MAX = 100_000;
 
     private final GuardedWorkload<C, R> workload;
     private final Precedents<C, R> precedents;
     private final Map<Integer, Integer> lives = new HashMap<>(); // by node
-    private final Map<Integer, Store> stores = new HashMap<>(); // by node, for those whose state outlives them
+    private final Map<Integer, Store> stores = new HashMap<>(); // by node, for durable state machines
     private final int paddingMax;
     private final SplittableRandom random;
     private final Recorder<C, R> recorder;
     private final LogWitness log = new LogWitness();
 
-    /** What a client asks for. */
+    /** A client request. */
     record Call(long id, Bytes command) {}
 
     Load(Workload<C, R> workload, int paddingMax, SplittableRandom random, LongSupplier clock) {
@@ -53,12 +54,12 @@ final class Load<C, R extends @Nullable Object> {
 
     // ---- calls
 
-    /** {@return a command that is about to be asked for} */
+    /** {@return a new command, recorded as invoked} */
     Call command(int client) {
         return call(client, workload.command(random));
     }
 
-    /** {@return a query that is about to be asked; null if there is nothing to ask} */
+    /** {@return a new query, recorded as invoked, or null if the workload has none} */
     @Nullable
     Call query(int client) {
         C query = workload.query(random);
@@ -78,7 +79,7 @@ final class Load<C, R extends @Nullable Object> {
         return command.toByteBuffer().getLong();
     }
 
-    /** {@return what the workload's codec made of a command} */
+    /** {@return the part of a command that the workload's codec produced} */
     static Bytes workloads(Bytes command) {
         int from = HEAD_BYTES + command.toByteBuffer().getInt(Long.BYTES);
         return command.slice(from, command.length() - from);
@@ -96,7 +97,7 @@ final class Load<C, R extends @Nullable Object> {
         recorder.unknown(id);
     }
 
-    /** A call has ended with an answer or as it must: with an exception that says what is true. */
+    /** Records the outcome of a call, which must be a result or a {@link PaxosException}. */
     void ended(long id, @Nullable Bytes answer, @Nullable Throwable failure) {
         if (answer != null) {
             answered(id, answer);
@@ -107,13 +108,13 @@ final class Load<C, R extends @Nullable Object> {
                 notExecuted(id);
             }
         } else if (failure instanceof AssertionError wrong) {
-            throw wrong; // something was found while it ran
+            throw wrong; // a check failed during the call
         } else {
             throw new AssertionError("calls: call " + id + " ended with " + failure, failure);
         }
     }
 
-    // ---- what is executed
+    // ---- execution
 
     void executed(long id, long slot, int index) {
         log.executed(id, slot, index, recorder.time());
@@ -126,8 +127,8 @@ final class Load<C, R extends @Nullable Object> {
     // ---- the state machine
 
     /**
-     * {@return a state machine that understands these commands, for the next life of a node; whether it may keep a
-     * store is to be said}
+     * {@return a state machine for these commands, for a node's next incarnation} {@code mayKeep} specifies whether it
+     * may have its own store.
      */
     CheckedMachine<C, R> machine(int node, SplittableRandom checks, boolean mayKeep) {
         int life = lives.merge(node, 1, Integer::sum);
@@ -135,27 +136,28 @@ final class Load<C, R extends @Nullable Object> {
         return new CheckedMachine<>(workload, precedents, checks, node, life, store);
     }
 
-    /** The simulation is over: what the state machines have outside of it goes. */
+    /** Releases the state machines' external resources at the end of the simulation. */
     void end() {
         workload.places().end();
     }
 
-    /** Throws what was found, if anything was, and somebody has kept it to himself. */
+    /** Rethrows a failed check, if any, that other code has swallowed. */
     void rethrow() {
         workload.rethrow();
     }
 
-    /** {@return what was found; else what was thrown} */
+    /** {@return the failed check if there is one, otherwise {@code thrown}} */
     Throwable reason(Throwable thrown) {
         return workload.reason(thrown);
     }
 
-    // ---- the end
+    // ---- final checks
 
     /**
-     * Compares what the clients saw with the log, and searches for an order of its own if {@code blindly}.
+     * Checks the clients' history against the log order. If {@code blindly} is set, also searches for a linearization
+     * without using the log.
      *
-     * @throws AssertionError if the log does not explain it, or no order does
+     * @throws AssertionError if the log order does not explain the history, or the search proves that no order does
      */
     void check(boolean blindly) {
         Specification<?, C, R> specification = workload.specification();

@@ -16,20 +16,20 @@ import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Starts new nodes, and has any node that is up ask for any change of the members, one upon the other. */
+/** Starts new nodes and makes random running nodes request random, overlapping membership changes. */
 final class MemberChanges {
 
-    /** By then a leader has forgotten what is not asked for any more; its clock may be slow. */
+    /** The time after which a leader has dropped a change that is no longer requested, even with a slow clock. */
     static final long FORGOTTEN_MICROS = 3_500_000;
 
-    /** So many new nodes wait at most until somebody wants them as members. */
+    /** The maximum number of new nodes that wait to be added as members. */
     private static final int WAITING_MAX = 4;
 
     private final Simulation simulation;
     private final Swarm swarm;
     private final Witness witness;
     private final List<MembershipChange> open = new ArrayList<>();
-    private Bytes founded = Bytes.EMPTY; // nobody joins before it is known
+    private Bytes founded = Bytes.EMPTY; // no node joins before this is known
     private long lastId;
     private long cancelledMicros;
 
@@ -40,7 +40,8 @@ final class MemberChanges {
     }
 
     /**
-     * {@return how a node comes to its cluster where members change; null where they do not, and at the first start of a founder}
+     * {@return the node's join settings} They are null if the membership is fixed, and at the first start of an initial
+     * member.
      */
     @Nullable
     Joining joining(int id, DurableStorage storage) throws StorageException {
@@ -60,7 +61,7 @@ final class MemberChanges {
         return "node-" + node + ":1";
     }
 
-    /** Somebody asks for something, or a new node is started. */
+    /** Requests a membership change or starts a new node. */
     void strike(SimulatedNode node, SplittableRandom random) {
         if (!node.isUp() || !node.isConfirmed()) {
             return;
@@ -101,12 +102,12 @@ final class MemberChanges {
         }
     }
 
-    /** Whether a node runs, or did, and was never a member. */
+    /** {@return whether the node has been started and was never a member} */
     private static boolean isNew(SimulatedNode node, Register register) {
         return node.hasJoined() && !register.isMember(node.id()) && !register.isRemoved(node.id());
     }
 
-    /** How many members there are then, or zones if these are counted. */
+    /** {@return the number of members after the change, or the number of zones if quorums count zones} */
     private int voters(Register register, Set<Integer> removed, Set<Integer> added, @Nullable Boolean zones) {
         if (!(zones == null ? register.members().hasZones() : zones)) {
             return register.members().size() - removed.size() + added.size();
@@ -116,20 +117,20 @@ final class MemberChanges {
                 Stream.concat(left, added.stream()).map(swarm::zone).distinct().count();
     }
 
-    /** Nobody wants anything any more; what is in the log goes on. */
+    /** Cancels all pending changes. Changes that are already in the log continue. */
     void cancel() {
         open.forEach(MembershipChange::cancel);
         cancelledMicros = simulation.now();
     }
 
-    /** {@return whether the last change is over, and those whom it removed have stopped, if anybody can tell them} */
+    /** {@return whether the last change is complete and every removed node that can be notified has stopped} */
     boolean areSettled(List<SimulatedNode> back) {
         return (open.isEmpty() || simulation.now() - cancelledMicros >= FORGOTTEN_MICROS)
                 && witness.members().isSettled()
                 && back.stream().noneMatch(node -> witness.members().isRemoved(node.id()) && !isForgotten(node));
     }
 
-    /** {@return whether a node was removed and dials none of those who are members now: whoever looks after it has to stop it} */
+    /** {@return whether a removed node connects to no current member, so that an operator has to stop it} */
     boolean isForgotten(SimulatedNode node) {
         Register register = witness.members();
         return node.isUp()

@@ -6,7 +6,10 @@ import dev.multipaxos.core.SlotRanges;
 import dev.multipaxos.core.Value;
 import java.util.StringJoiner;
 
-/** Messages for people: short beside an arrow, whole in a table. Values are named by their hash; equal names, equal values. */
+/**
+ * Formats messages: briefly for diagram arrows, and in full for tables. Values are named by their hash, so equal names
+ * indicate equal values.
+ */
 final class MessageText {
 
     private static final int SHORT_ENTRIES = 3;

@@ -6,8 +6,8 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * When in the log each call was executed, and each session ended: what a specification needs whose answers depend on
- * that.
+ * Records the log position at which each call was executed and each session ended, for specifications whose results
+ * depend on that.
  */
 final class Moments {
 
@@ -17,19 +17,19 @@ final class Moments {
     private record Moment(long place, long slot, Instant logTime, long session) {}
 
     private final Map<Long, Moment> calls = new HashMap<>(); // by id
-    private final Map<Long, Long> ends = new HashMap<>(); // places, by session
+    private final Map<Long, Long> ends = new HashMap<>(); // log positions, by session
 
-    /** A command is executed; the same on every node, which others see to. */
+    /** Records the execution of a command. Other checks ensure that it is the same on every node. */
     void executed(long id, Context at, int index) {
         calls.put(id, new Moment(place(at, index), at.slot(), at.logTime(), at.session()));
     }
 
-    /** A query is answered behind a slot. If it is asked again, the last time counts. */
+    /** Records a query that ran after a slot. If the query is retried, the last run counts. */
     void read(long id, Context at) {
         executed(id, at, BEHIND_ALL);
     }
 
-    /** A session has ended before the command with this index. */
+    /** Records that a session ended before the command with this index. */
     void ended(long session, Context at, int index) {
         ends.putIfAbsent(session, place(at, index));
     }
@@ -38,7 +38,7 @@ final class Moments {
         return at.slot() << INDEX_BITS | index;
     }
 
-    /** {@return a call with its moment; the beginning of the log, if it was never executed} */
+    /** {@return the call with its log position, which is the start of the log if it was never executed} */
     <C> Timed<C> timed(long id, C command) {
         Moment moment = calls.getOrDefault(id, new Moment(0, 0, Instant.EPOCH, 0));
         return new Timed<>(

@@ -22,8 +22,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The state machine of one life of a node. It tells the witness what is executed where, and hashes everything that comes out:
- * the answers of the state machine and of the session table.
+ * The state machine of one incarnation of a node. It reports each execution to the {@link Witness} and hashes all
+ * results of the state machine and the session table.
  */
 final class ObservedMachine implements StateMachine<Bytes, Bytes>, StateMachineWrapper {
 
@@ -35,16 +35,16 @@ final class ObservedMachine implements StateMachine<Bytes, Bytes>, StateMachineW
     private final int paddingBytes; // of a snapshot
     private long slot;
     private int index; // of the next command of the slot that the machine runs
-    private int ended; // commands of the slot, of any kind
+    private int ended; // completed commands of any kind in this slot
     private long hash;
-    private boolean restored; // in this life
-    private boolean applied; // the last command, not a repeat of it
+    private boolean restored; // in this incarnation
+    private boolean applied; // whether the last command ran, instead of being deduplicated
     private boolean openedSession;
     private final boolean usesEvents;
-    private boolean fired; // a timer, in this slot
-    private int sessionsEnded; // that it was told of in this slot
+    private boolean fired; // whether a timer fired in this slot
+    private int sessionsEnded; // session ends reported to the machine in this slot
 
-    /** Observes a machine; {@code found} is told what a query throws, which the node only hands on to whoever asked. */
+    /** Wraps a machine. {@code found} receives query exceptions, which the node would only pass to the caller. */
     ObservedMachine(
             int node,
             CheckedMachine<?, ?> machine,
@@ -61,7 +61,7 @@ final class ObservedMachine implements StateMachine<Bytes, Bytes>, StateMachineW
         this.usesEvents = LogEvents.uses(machine);
     }
 
-    /** A slot's turn has come. */
+    /** Starts the execution of a slot. */
     void begin(long next) {
         Checks.check(next == slot + 1, () -> "order: node " + node + " executes slot " + next + " after " + slot);
         slot = next;
@@ -91,7 +91,7 @@ final class ObservedMachine implements StateMachine<Bytes, Bytes>, StateMachineW
         return machine.nextTimer();
     }
 
-    /** The hash makes sure that it fires in the same slots everywhere. */
+    /** Fires the timer. The hash verifies that it fires in the same slots on all nodes. */
     @Override
     public void onTimer(Context at) {
         Instant due = machine.nextTimer();
@@ -119,7 +119,7 @@ final class ObservedMachine implements StateMachine<Bytes, Bytes>, StateMachineW
         return machine.digest(at);
     }
 
-    /** A command of any kind has ended. */
+    /** Records the completion of a command of any kind. */
     void ended(Command command, Status status, Bytes answer) {
         witness.sessions().ended(node, slot, ended++, command, status, answer, applied);
         if (command.kind() == Command.Kind.APPLY && status == Status.OK && !applied) {
@@ -133,7 +133,7 @@ final class ObservedMachine implements StateMachine<Bytes, Bytes>, StateMachineW
                 (long) status.name().hashCode() << 32 ^ answer.hashCode());
     }
 
-    /** A slot is executed. */
+    /** Finishes the execution of a slot. */
     void end() {
         witness.executed(node, slot, hash);
         if (usesEvents) {
@@ -142,7 +142,7 @@ final class ObservedMachine implements StateMachine<Bytes, Bytes>, StateMachineW
         machine.end(slot);
     }
 
-    /** Compares the state with those of the others. */
+    /** Compares the state with that of the other nodes. */
     void compareState() {
         machine.compareState();
     }
@@ -159,13 +159,13 @@ final class ObservedMachine implements StateMachine<Bytes, Bytes>, StateMachineW
         }
     }
 
-    /** {@return the store that it has of its own; null if it has none} */
+    /** {@return the machine's own store, or null if it has none} */
     @Nullable
     CheckedStore store() {
         return machine.store();
     }
 
-    /** Goes on from what its store holds. */
+    /** Resumes from the contents of the store. */
     long open(CheckedStore store, Consumer<DurableStateMachine.Entry> entries) {
         long opened = machine.open(store, entries);
         slot = Math.max(0, opened);
@@ -173,7 +173,7 @@ final class ObservedMachine implements StateMachine<Bytes, Bytes>, StateMachineW
         return opened;
     }
 
-    /** Its process has ended. */
+    /** Records that the node's process has ended. */
     void gone(boolean inGoodOrder, boolean powerLost) {
         machine.end(inGoodOrder, powerLost);
     }
@@ -183,17 +183,17 @@ final class ObservedMachine implements StateMachine<Bytes, Bytes>, StateMachineW
         return slot;
     }
 
-    /** {@return whether a command of this life has shown that the applied log opens a session} */
+    /** {@return whether a command of this incarnation has shown that the applied log opens a session} */
     boolean hasOpenedSession() {
         return openedSession;
     }
 
-    /** {@return whether it comes from a snapshot} */
+    /** {@return whether the machine was restored from a snapshot} */
     boolean isRestored() {
         return restored;
     }
 
-    /** {@return what came out up to now} */
+    /** {@return the hash of all results so far} */
     long hash() {
         return hash;
     }
@@ -216,11 +216,11 @@ final class ObservedMachine implements StateMachine<Bytes, Bytes>, StateMachineW
         becomes(state);
     }
 
-    /** Goes on from a snapshot, which takes the place of what its store held. */
+    /** Replaces the contents of the store with a snapshot. */
     void install(CheckedStore store, List<DurableStateMachine.Entry> entries, InputStream in) throws IOException {
         State state = State.read(in);
         machine.install(store, state.slot, entries, in);
-        witness.restored(node, state.slot, state.hash); // not before: it may be interrupted
+        witness.restored(node, state.slot, state.hash); // only now, because the install may be interrupted
         becomes(state);
     }
 
@@ -231,10 +231,10 @@ final class ObservedMachine implements StateMachine<Bytes, Bytes>, StateMachineW
     }
 
     /**
-     * What a snapshot begins with, before a padding that makes it large and the workload's part.
+     * The header of a snapshot. It is followed by padding that enlarges the snapshot, and by the workload's state.
      *
-     * @param slot the last slot that was executed
-     * @param hash what had come out up to then
+     * @param slot the last executed slot
+     * @param hash the hash of all results up to that slot
      */
     record State(long slot, long hash) {
         private void write(OutputStream target, int paddingBytes) throws IOException {
@@ -245,7 +245,7 @@ final class ObservedMachine implements StateMachine<Bytes, Bytes>, StateMachineW
             out.write(padding(paddingBytes));
         }
 
-        /** Reads it, up to the workload's part. */
+        /** Reads the header and the padding, stopping at the workload's state. */
         static State read(InputStream source) throws IOException {
             DataInputStream in = new DataInputStream(source);
             State state = new State(in.readLong(), in.readLong());

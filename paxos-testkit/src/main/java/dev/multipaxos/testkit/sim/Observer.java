@@ -15,32 +15,33 @@ import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Watches a run from outside: counts which {@link Situation}s it reaches and, when it is traced, keeps its last {@link Step}s.
- * It judges nothing, which is the {@link Witness}'s part, and changes nothing.
+ * Observes a run from outside. It counts the {@link Situation}s reached and, if tracing is on, keeps the last {@link
+ * Step}s. It changes nothing, and leaves all checks to the {@link Witness}.
  */
 final class Observer {
 
-    /** What a node was like at the end of its last turn. */
+    /** A node's state at the end of its last turn. */
     private static final class Seen {
         Ballot ballot = Ballot.ZERO;
         boolean leads;
         int inFlight;
         long clearedUpTo;
-        long readRound; // the last one that it opened
-        long unknown = -1; // a slot of which it has lost what it held; 0 if of none, negative before its first turn
+        long readRound; // the last round that it started
+        // A slot whose contents the node lost; 0 if there is none, and negative before its first turn.
+        long unknown = -1;
         boolean rebuilds;
-        boolean installed; // another's snapshot, in this life
+        boolean installed; // a peer's snapshot, in this incarnation
 
         @Nullable
-        Message taken; // in this turn
+        Message taken; // the message handled in this turn
     }
 
     private record Proposed(Ballot ballot, Value value) {}
 
     private final Coverage coverage = new Coverage();
     private final Seen[] seen;
-    private final List<@Nullable Proposed> proposed = new ArrayList<>(); // by slot: the highest ballot's
-    private long up; // bits of nodes
+    private final List<@Nullable Proposed> proposed = new ArrayList<>(); // by slot, at the highest ballot
+    private long up; // one bit per node
     private long leading;
     private long campaigning;
     private long flights;
@@ -78,13 +79,13 @@ final class Observer {
         coverage.hit(situation);
     }
 
-    // ---- the world ----
+    // ---- the environment ----
 
     void struck(Fault fault) {
         coverage.hit(fault);
     }
 
-    /** Something happens to the world. */
+    /** Traces an event in the environment. */
     void world(Supplier<String> what) {
         Trace kept = trace;
         if (kept != null) {
@@ -92,7 +93,7 @@ final class Observer {
         }
     }
 
-    /** Something happens at a node. */
+    /** Traces an event at a node. */
     void at(int node, Step.Kind kind, Supplier<String> what) {
         Trace kept = trace;
         if (kept != null) {
@@ -102,7 +103,7 @@ final class Observer {
 
     // ---- messages ----
 
-    /** {@return the number by which the message is known where it arrives} */
+    /** {@return the number that identifies the message on arrival} */
     long sent(int from, int to, Message message) {
         long flight = ++flights;
         Trace kept = trace;
@@ -163,7 +164,7 @@ final class Observer {
         }
     }
 
-    /** A message reaches a node that is up; {@code before} is how the node is before it takes it. */
+    /** Records that a message reaches a running node. {@code before} is the replica before it handles the message. */
     void arrives(long flight, int from, int to, Message message, boolean again, boolean earlierLife, Replica before) {
         Trace kept = trace;
         if (kept != null) {
@@ -194,7 +195,7 @@ final class Observer {
         }
     }
 
-    /** {@return the ballot that a message dies with; the highest if it belongs to none} */
+    /** {@return the message's ballot, or the highest possible ballot if it has none} */
     private static Ballot ballot(Message message) {
         if (message instanceof Message.Prepare prepare) {
             return prepare.ballot();
@@ -246,7 +247,7 @@ final class Observer {
 
     // ---- turns ----
 
-    /** A node has ended a turn. */
+    /** Records the end of a node's turn. */
     void turned(int node, Replica replica, boolean firstLife) {
         Seen was = seen[node];
         Message taken = was.taken;
@@ -305,7 +306,7 @@ final class Observer {
         }
     }
 
-    /** A node is set to another's snapshot. */
+    /** Records that a node installed a peer's snapshot. */
     void installed(int node, Role role) {
         seen[node].installed = true;
         if (role == Role.FOLLOWER) {
@@ -351,9 +352,9 @@ final class Observer {
         }
     }
 
-    // ---- lives ----
+    // ---- starts and stops ----
 
-    /** A node is up; of its journal so many records are gone, and so many are there that nobody forced. */
+    /** Records a start, with the numbers of journal records that were lost and that survived without an fsync. */
     void started(int node, int recordsLost, int recordsKept) {
         up |= 1L << node;
         if (recordsLost > 0) {
@@ -364,7 +365,7 @@ final class Observer {
         }
     }
 
-    /** A node is gone, in whatever way. */
+    /** Records that a node stopped or crashed. */
     void down(int node, boolean inGoodOrder, boolean messageAtGate) {
         Seen was = seen[node];
         boolean wasUp = (up & 1L << node) != 0;

@@ -7,7 +7,7 @@ import dev.multipaxos.spi.SnapshotStore;
 import dev.multipaxos.spi.StorageException;
 import org.jspecify.annotations.Nullable;
 
-/** Passes everything on to another storage; whoever wants to see or to spoil something overrides that. */
+/** Forwards all calls to another storage. Subclasses override methods to observe them or to inject faults. */
 class PassingStorage implements DurableStorage {
     private final DurableStorage storage;
 

@@ -5,15 +5,15 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where one simulated state machine lives: for {@link dev.multipaxos.DurableStateMachine}s, whose state outlives their
- * node.
+ * The location of one simulated state machine, for {@link dev.multipaxos.DurableStateMachine}s, whose state survives a
+ * restart of their node.
  */
 public final class Place {
 
     private final int node;
     private final int life;
     private final Supplier<Path> content;
-    private @Nullable Path directory; // null until somebody asks
+    private @Nullable Path directory; // created on first use
 
     Place(int node, int life, Supplier<Path> content) {
         this.node = node;
@@ -21,20 +21,20 @@ public final class Place {
         this.content = content;
     }
 
-    /** {@return whose it is; 0 for one in which a snapshot is tried out, and which belongs to no node} */
+    /** {@return the node id, or 0 for a machine that belongs to no node and is used to verify a snapshot} */
     public int node() {
         return node;
     }
 
-    /** {@return which of the node's lives begins, from 1 on} */
+    /** {@return the number of the node's incarnation that is starting, counted from 1} */
     public int life() {
         return life;
     }
 
     /**
-     * {@return where the state machine keeps its files} It finds there what the node's last life has left, as a killed
-     * process or a power loss leaves it. The directory has another name in each life, is empty at first, and is deleted
-     * when the simulation ends.
+     * {@return the directory for the state machine's files} It contains the files of the node's previous incarnation,
+     * in the state that a killed process or a power loss would leave. The directory has a different name in each
+     * incarnation, is initially empty, and is deleted when the simulation ends.
      */
     public Path directory() {
         Path found = directory == null ? content.get() : directory;

@@ -16,8 +16,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What one simulation's state machines have outside of it: directories, of which there are none unless somebody asks
- * for one, and whatever a database keeps open.
+ * The external resources of one simulation's state machines: directories, which are created on demand, and open
+ * databases.
  */
 final class Places {
     private static final Logger LOG = LoggerFactory.getLogger(Places.class);
@@ -26,21 +26,21 @@ final class Places {
     private int made;
     private final Set<AutoCloseable> open = Collections.newSetFromMap(new IdentityHashMap<>());
 
-    /** A state machine has a store open from now on. */
+    /** Registers a state machine that has opened a store. */
     void opens(StateMachine<?, ?> machine) {
         if (machine instanceof AutoCloseable closeable) {
             open.add(closeable);
         }
     }
 
-    /** Closes a state machine, if it can be and is open. */
+    /** Closes a state machine if it is closeable and open. */
     void close(StateMachine<?, ?> machine) throws Exception {
         if (machine instanceof AutoCloseable closeable && open.remove(closeable)) {
             closeable.close();
         }
     }
 
-    /** {@return a new directory, which is empty} */
+    /** {@return a new, empty directory} */
     Path empty() {
         try {
             Path all = root == null ? Files.createTempDirectory("multipaxos-simulation-") : root;
@@ -52,8 +52,8 @@ final class Places {
     }
 
     /**
-     * {@return a new directory with what is in another} A log that a database keeps beside a file is named like that
-     * file, with something behind. It is copied first: what a thread of the database's moves meanwhile is then in both.
+     * {@return a new copy of a directory} A database names its log after the data file, plus a suffix. The log is
+     * copied first, so data that a database thread moves during the copy ends up in both files.
      */
     Path copy(Path from) {
         Path copy = empty();
@@ -73,7 +73,7 @@ final class Places {
         }
     }
 
-    /** {@return all that is in a directory, and not the directory itself; what is in another comes before that} */
+    /** {@return all paths below a directory, with children before their parents} */
     private static List<Path> all(Path directory) throws IOException {
         try (Stream<Path> found = Files.walk(directory)) {
             return found.filter(each -> !each.equals(directory))
@@ -92,12 +92,12 @@ final class Places {
                 Files.deleteIfExists(each);
             }
             Files.deleteIfExists(directory);
-        } catch (IOException | UncheckedIOException e) { // somebody may still have a file open
+        } catch (IOException | UncheckedIOException e) { // a file may still be open
             LOG.warn("a simulated state machine's directory is left over: {}", e.toString());
         }
     }
 
-    /** The simulation is over. What goes wrong now says nothing of it. */
+    /** Releases everything at the end of the simulation. Failures here do not affect its result. */
     void end() {
         for (AutoCloseable each : open) {
             try {

@@ -10,15 +10,15 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What came out when a command was executed for the first time, and the state when a slot was: every other node, and the same
- * node in every later life, must come to the same.
+ * Checks determinism. It records the first result of each command and the first state after each slot. Every other
+ * node, and every later incarnation of the same node, must reproduce them.
  */
 final class Precedents<C, R extends @Nullable Object> {
 
-    /** What was seen, and on whom. */
+    /** Observed bytes and the node that produced them. */
     private record Seen(String who, Bytes bytes) {}
 
-    /** A digest, and whose it is. */
+    /** A digest and the node that produced it. */
     private record Digested(String who, long digest) {
         @Override
         public String toString() {
@@ -38,12 +38,12 @@ final class Precedents<C, R extends @Nullable Object> {
         this.workload = workload;
     }
 
-    /** {@return when in the log everything happened} */
+    /** {@return the log positions of all calls and session ends} */
     Moments moments() {
         return moments;
     }
 
-    /** A command was executed. */
+    /** Checks the result of a command against its first execution. */
     void answered(long id, long slot, C command, R answer, Bytes encoded, Supplier<String> who) {
         while (answers.size() <= id) {
             answers.add(null);
@@ -62,13 +62,12 @@ final class Precedents<C, R extends @Nullable Object> {
     }
 
     /**
-     * A slot was executed.
+     * Checks the state after a slot against the first one recorded.
      *
-     * @param slot the slot
-     * @param state the snapshot after it
-     * @param comparedAt the slot after which it was as it should be
-     * @param since the commands that were executed since
-     * @param who the node
+     * @param state the snapshot after the slot
+     * @param comparedAt the last slot after which the state matched
+     * @param since the commands executed since then
+     * @param who describes the node
      */
     void reached(long slot, Bytes state, long comparedAt, List<C> since, Supplier<String> who) {
         Seen first = states.get(slot);
@@ -85,12 +84,12 @@ final class Precedents<C, R extends @Nullable Object> {
     }
 
     /**
-     * A store was opened, or set to a snapshot.
+     * Checks the state of a store that was opened or has installed a snapshot.
      *
-     * @param slot the slot that it says it holds
-     * @param state the snapshot of that
-     * @param who the node
-     * @param why it must be as it was behind that slot
+     * @param slot the slot that the store reports
+     * @param state a snapshot of the store
+     * @param who describes the node
+     * @param why the reason why the state must equal the state after that slot
      */
     void holds(long slot, Bytes state, Supplier<String> who, String why) {
         Seen first = states.get(slot);
@@ -106,13 +105,7 @@ final class Precedents<C, R extends @Nullable Object> {
                         + " `install` must leave nothing of what was there");
     }
 
-    /**
-     * A slot was executed.
-     *
-     * @param slot the slot
-     * @param digest what the state machine sums it up to
-     * @param who the node
-     */
+    /** Checks the digest after a slot against the first one recorded. */
     void digested(long slot, OptionalLong digest, Supplier<String> who) {
         if (digest.isEmpty()) {
             return;

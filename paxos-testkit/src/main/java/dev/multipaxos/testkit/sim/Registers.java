@@ -16,29 +16,29 @@ import java.util.OptionalLong;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 
-/** A few registers, each a number: what is replicated when nothing else is asked for. */
+/** The default workload: a few registers that each hold a number. */
 final class Registers implements Workload<Registers.Operation, Long> {
 
     private static final int REGISTERS = 4;
     private static final int BYTES = 18;
     private static final List<Kind> KINDS = List.of(Kind.values());
 
-    /** What can be done to a register. */
+    /** The operations on a register. */
     enum Kind {
-        /** Answers what is there. */
+        /** Returns the value. */
         GET,
-        /** Writes, and answers what was there. */
+        /** Writes a value and returns the previous one. */
         SWAP,
-        /** Adds, and answers the sum. */
+        /** Adds a value and returns the sum. */
         ADD,
-        /** Writes if what is there is as expected; answers what was there. */
+        /** Writes a value if the current one is as expected, and returns the previous one. */
         COMPARE_AND_SWAP
     }
 
-    /** One of these. */
+    /** An operation with its arguments. */
     record Operation(Kind kind, int register, long value, long expected) {
 
-        /** {@return what is there afterwards} */
+        /** {@return the register's value after the operation} */
         long after(long before) {
             return switch (kind) {
                 case GET -> before;

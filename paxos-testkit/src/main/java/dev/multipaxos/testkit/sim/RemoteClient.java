@@ -19,18 +19,18 @@ import java.util.SplittableRandom;
 import java.util.TreeMap;
 
 /**
- * A client that is no member, as simple as one can be: it has a session, a few calls open, and asks somebody else when it hears
- * nothing. What it sends again it sends in the same session under the same number, so that it is executed once.
+ * A minimal client that is not a member. It has one session and a few pending calls, and switches servers on a timeout.
+ * A retry reuses the session and sequence number, so the command is executed only once.
  */
 final class RemoteClient {
 
     private static final int OPEN_MAX = 4;
     private static final Bytes HELLO = HelloCodec.encode(new Hello.Client(Hello.PROTOCOL_VERSION, 0, 1));
 
-    /** A command that is not answered. */
+    /** A pending command. */
     private static final class Open {
         final Load.Call call;
-        int submissions; // those that were not refused
+        int submissions; // excluding refused ones
 
         Open(Load.Call call) {
             this.call = call;
@@ -54,7 +54,7 @@ final class RemoteClient {
 
     private long session; // 0: none
     private long nonce;
-    private long openedAt; // when it last asked for a session
+    private long openedAt; // when it last requested a session
     private long nextSequence = 1;
     private final TreeMap<Long, Open> open = new TreeMap<>(); // by sequence
     private final Map<Long, List<Open>> submitted = new HashMap<>(); // by frame
@@ -90,7 +90,8 @@ final class RemoteClient {
         } else if (simulation.now() - heardAt > patienceMicros()) {
             connect(simulation.node(1 + random.nextInt(swarm.nodes())));
         } else if (session == 0) {
-            if (!calm || simulation.now() - openedAt > patienceMicros()) { // of many sessions each ends another
+            // with too many sessions, each evicts another
+            if (!calm || simulation.now() - openedAt > patienceMicros()) {
                 openSession();
             }
         } else if (calm) {
@@ -110,7 +111,7 @@ final class RemoteClient {
 
     // ---- connections
 
-    /** Goes to a server, with everything that is open. */
+    /** Connects to a server and resubmits all pending commands. */
     private void connect(SimulatedNode next) {
         queries.values().forEach(simulation.load()::notExecuted);
         queries.clear();
@@ -129,7 +130,7 @@ final class RemoteClient {
         }
     }
 
-    /** Goes for good. */
+    /** Disconnects permanently. */
     void disconnect() {
         if (connection != 0) {
             simulation.network().disconnectClient(server, serverLife, connection);
@@ -166,13 +167,13 @@ final class RemoteClient {
 
     private void openSession() {
         if (nonce == 0) {
-            nonce = random.nextLong() >>> 1 | 1; // members have the negative ones
+            nonce = random.nextLong() >>> 1 | 1; // members use the negative nonces
         }
         openedAt = simulation.now();
         send(List.of(), new Command(Command.Kind.OPEN, nonce, 0, 0, Bytes.EMPTY));
     }
 
-    /** Says good-bye, or not; a new session comes next. */
+    /** Abandons the session, sometimes closing it first. The next call opens a new one. */
     private void leave() {
         if (random.nextBoolean() && open.isEmpty()) {
             send(List.of(), new Command(Command.Kind.CLOSE, session, 0, 0, Bytes.EMPTY));
@@ -199,7 +200,7 @@ final class RemoteClient {
         }
     }
 
-    /** One thing after the other, until the healed cluster has answered both. */
+    /** Sends commands and then queries, until the healed cluster has responded to one of each. */
     private void callHealed() {
         if (commandServed) {
             Load.Call query = simulation.load().query(name);
@@ -213,7 +214,7 @@ final class RemoteClient {
         }
     }
 
-    /** {@return whether the healed cluster has answered a command and a query, if there are any} */
+    /** {@return whether the healed cluster has responded to a command and, if the workload has any, to a query} */
     boolean isServed() {
         return commandServed && queryServed;
     }
@@ -231,14 +232,15 @@ final class RemoteClient {
                         < Math.min(OPEN_MAX, swarm.sessions().window())) {
             Load.Call call = simulation.load().command(name);
             witness.asked(call.id(), call.command());
-            nextSequence += random.nextInt(100) == 0 ? swarm.sessions().window() : 0; // too far, if any is open
+            // outside the window if any command is pending
+            nextSequence += random.nextInt(100) == 0 ? swarm.sessions().window() : 0;
             Open command = new Open(call);
             open.put(nextSequence, command);
             send(List.of(command), command(nextSequence++, command));
         }
     }
 
-    // ---- answers
+    // ---- responses
 
     private void onFrame(long from, Bytes bytes) {
         if (from != connection) {

@@ -4,9 +4,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * What becomes of damaged disks when a cluster is healed. Their nodes are started once more, so that what is wrong is known before
- * anything is asked for: a node that names the damage and stops has to be replaced; one that goes on must get back from the others
- * what it has lost, and repair its disk.
+ * Handles corrupted disks when a cluster is healed. Their nodes are restarted first, so corruption is detected before
+ * any progress is required. A node that reports the corruption and stops has to be replaced. A node that continues must
+ * recover the lost data from its peers and repair its disk.
  */
 final class Repairs {
     private final List<SimulatedNode> sound = new ArrayList<>();
@@ -16,11 +16,11 @@ final class Repairs {
     private long lookMicros;
 
     /**
-     * Starts them.
+     * Restarts the nodes with corrupted disks.
      *
-     * @param simulation theirs, in which nothing goes wrong any more
-     * @param pauseMicros how long a node may take before it is looked at for the first time; each further look comes after twice
-     *     the pause, since a start interrupts a snapshot's transfer, which may need any of these pauses
+     * @param simulation the simulation, which no longer injects faults
+     * @param pauseMicros the initial pause between checks of a node. It doubles after each check, because a restart
+     *     interrupts a snapshot transfer, which may need longer than any given pause
      */
     Repairs(Simulation simulation, long pauseMicros) {
         this.pauseMicros = pauseMicros;
@@ -43,23 +43,23 @@ final class Repairs {
     private static void startAgain(Simulation simulation, SimulatedNode node) {
         node.disk().heal();
         if (node.isUp()) {
-            simulation.crash(node, true); // the page cache may hide what is wrong
+            simulation.crash(node, true); // the page cache may hide the corruption
         }
         node.pauseUntil(0);
         node.start();
     }
 
-    /** {@return the nodes whose disks nothing was done to: what was chosen is on those of them that hold every quorum} */
+    /** {@return the nodes with intact disks; any of their subsets that covers every quorum holds all chosen values} */
     List<SimulatedNode> sound() {
         return List.copyOf(sound);
     }
 
-    /** {@return the nodes that have stopped for good, and those in whose place there is a stranger} */
+    /** {@return the nodes that have stopped permanently or were replaced by a {@link Stranger}} */
     List<SimulatedNode> lost() {
         return List.copyOf(lost);
     }
 
-    /** Looks now and then, by a start, whether the disks are as they should be. {@return whether all are} */
+    /** Periodically restarts the nodes to check their disks. Returns whether all disks are repaired. */
     boolean areDone(long nowMicros) {
         repairing.removeIf(node -> node.isUp() && !node.startedWithLoss());
         if (nowMicros >= lookMicros) {

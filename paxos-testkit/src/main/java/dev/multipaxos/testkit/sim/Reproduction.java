@@ -1,15 +1,15 @@
 package dev.multipaxos.testkit.sim;
 
 /**
- * All that a run depends on: who has these three has the run.
+ * The three inputs that fully determine a run.
  *
- * @param seed what everything is drawn from
- * @param config what may be drawn
- * @param events how many events things may go wrong for
+ * @param seed the source of all random choices
+ * @param config the options that the seed chooses from
+ * @param events the number of events during which faults are injected
  */
 public record Reproduction(long seed, SimulationConfig config, long events) {
 
-    /** {@return the command that runs it again} */
+    /** {@return the command line that reproduces the run} */
     public String command() {
         return "bin/simulate --seed " + seed + " --events " + events
                 + (config.equals(SimulationConfig.DEFAULT) ? "" : " --config " + config);

@@ -1,16 +1,16 @@
 package dev.multipaxos.testkit.sim;
 
 /**
- * What a run without a violation came to.
+ * The outcome of a run without a violation.
  *
- * @param seed where it came from
- * @param events how many events happened, those after the healing included
- * @param traceHash stands for everything that happened, in order: equal seeds have equal hashes
- * @param choices how many slots were executed somewhere
- * @param elections how many times a node began to lead
- * @param crashes how many times a node went down, for whatever reason
- * @param simulatedMillis how long it took on the simulated clock
- * @param coverage which faults struck, and which situations were reached
+ * @param seed the seed of the run
+ * @param events the number of events, including those after healing
+ * @param traceHash a hash of all events in order; equal seeds give equal hashes
+ * @param choices the number of slots that at least one node executed
+ * @param elections the number of times a node became leader
+ * @param crashes the number of times a node went down, for any reason
+ * @param simulatedMillis the duration on the simulated clock
+ * @param coverage the faults that were injected and the situations that were reached
  */
 public record Result(
         long seed,

@@ -8,39 +8,39 @@ import dev.multipaxos.storage.disk.Disk;
 import java.util.function.LongConsumer;
 
 /**
- * Where a test breaks a cluster on purpose, to see that the simulation finds it. Everything stands between the parts of a node,
- * none of it inside them.
+ * Hooks with which a test plants a bug, to verify that the simulation detects it. All hooks sit between the components
+ * of a node, never inside them.
  */
 interface Sabotage {
 
-    /** Nothing is broken. */
+    /** Plants no bug. */
     Sabotage NONE = new Sabotage() {};
 
-    /** Stands between the storage and the disk. */
+    /** Wraps the disk that the storage uses. */
     default Disk disk(int node, Disk disk) {
         return disk;
     }
 
-    /** Stands between the node and its storage. */
+    /** Wraps the storage that the node uses. */
     default DurableStorage storage(int node, DurableStorage storage) {
         return storage;
     }
 
-    /** Stands between the driver and the journal; {@code durable} tells the driver how far the disk is. */
+    /** Wraps the journal that the driver uses. {@code durable} reports the disk's progress to the driver. */
     default Driver.Journal journal(int node, Driver.Journal journal, LongConsumer durable) {
         return journal;
     }
 
-    /** What a node is told of its cluster. */
+    /** Replaces the configuration that a node is given. */
     default Configuration configuration(int node, Configuration configuration) {
         return configuration;
     }
 
-    /** Takes the place of a message that arrives. */
+    /** Replaces an arriving message. */
     default Message arrives(int from, int to, Message message) {
         return message;
     }
 
-    /** A node is about to start from this disk. */
+    /** Called before a node starts from this disk. */
     default void starts(int node, SimulatedDisk disk) {}
 }

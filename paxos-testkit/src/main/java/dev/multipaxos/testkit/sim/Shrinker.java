@@ -8,15 +8,17 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes a failing run smaller while the same check fails: fewer events, fewer faults, fewer nodes, fewer strikes of chaos, fewer
- * commands, over and over until nothing more can go. The ideas are those of delta debugging (Zeller and Hildebrandt, 2002).
+ * Minimizes a failing run while the same check still fails. It repeatedly reduces events, fault types, nodes, injected
+ * faults (strikes) and commands until nothing more can be removed. The approach is delta debugging (Zeller and
+ * Hildebrandt, 2002).
  *
- * <p>It has no clock, so it comes to the same end on every machine: what bounds it is a number of runs and a number of events.
+ * <p>The search is bounded by a number of runs and a number of events instead of by time, so it gives the same result
+ * on every machine.
  */
 final class Shrinker {
 
     private static final int RUNS_MAX = 600;
-    private static final long EVENTS_MAX = 10_000_000; // a minute or so
+    private static final long EVENTS_MAX = 10_000_000; // about a minute
     private static final int ROUNDS_MAX = 4;
 
     private final Function<Reproduction, @Nullable Violation> runner;
@@ -27,11 +29,11 @@ final class Shrinker {
     private long events;
 
     /**
-     * Prepares to shrink.
+     * Creates a shrinker.
      *
-     * @param runner runs once, and says what was violated; null if nothing was
-     * @param found what is to be made smaller
-     * @param progress is told, in a line, of each step forward
+     * @param runner performs one run and returns its violation, or null if there is none
+     * @param found the violation to minimize
+     * @param progress receives one line for each improvement
      */
     Shrinker(Function<Reproduction, @Nullable Violation> runner, Violation found, Consumer<String> progress) {
         this.runner = runner;
@@ -61,7 +63,10 @@ final class Shrinker {
         return runs;
     }
 
-    /** {@return whether the same check fails there, and no later: it is then the best} */
+    /**
+     * {@return whether the same check fails in this run, at the same or an earlier event} If so, the run becomes the
+     * new best.
+     */
     private boolean fails(Reproduction smaller) {
         if (runs == RUNS_MAX || events >= EVENTS_MAX || smaller.equals(best.reproduction())) {
             return false;
@@ -91,9 +96,12 @@ final class Shrinker {
         return best.reproduction().config();
     }
 
-    // ---- what may go ----
+    // ---- reductions ----
 
-    /** What follows the failing event did not make it fail; what is seen only after the healing may be seen sooner. */
+    /**
+     * Drops the events after the failure, which cannot have caused it. For a failure that appears only after healing,
+     * tries to heal sooner.
+     */
     private void fewerEvents() {
         if (best.event() <= best.reproduction().events()) {
             failsWithin(best.event());
@@ -103,7 +111,7 @@ final class Shrinker {
             while (best.event() > best.reproduction().events()
                     && best.reproduction().events() > step
                     && failsWithin(best.reproduction().events() - step)) {
-                // as often as it goes
+                // Repeat while the run still fails.
             }
         }
     }
@@ -133,7 +141,7 @@ final class Shrinker {
         }
     }
 
-    /** All, then halves, then quarters, down to each. */
+    /** Tries to skip all strikes, then halves, then quarters, down to single strikes. */
     private void fewerStrikes() {
         for (int size = best.scene().strikes(); size > 0; size /= 2) {
             for (int from = 1; from <= best.scene().strikes(); from += size) {
@@ -150,7 +158,7 @@ final class Shrinker {
         }
     }
 
-    /** Strikes that the smaller run does not come to need not be named. */
+    /** Removes the skipped strikes that the smaller run never reaches. */
     private void tidy() {
         failsWith(config().withSkipped(config().skipped().headSet(best.scene().strikes() + 1)));
     }

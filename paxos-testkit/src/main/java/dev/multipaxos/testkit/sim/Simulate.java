@@ -32,7 +32,7 @@ import picocli.CommandLine.TypeConversionException;
         usageHelpWidth = 110,
         exitCodeListHeading = "%nExit codes:%n",
         exitCodeList = {"0:every seed ran clean", "1:one did not", "2:the command line is wrong"})
-@SuppressWarnings("UnusedVariable") // picocli looks at the options
+@SuppressWarnings("UnusedVariable") // picocli reads the options
 public final class Simulate implements Callable<Integer> {
 
     private static final int CLEAN = 0;
@@ -109,7 +109,7 @@ public final class Simulate implements Callable<Integer> {
     /**
      * Runs the command.
      *
-     * @param arguments as the usage says
+     * @param arguments the command line, as described by {@code --help}
      */
     public static void main(String[] arguments) {
         PrintStream out = new PrintStream(new FileOutputStream(FileDescriptor.out), true, StandardCharsets.UTF_8);
@@ -178,7 +178,7 @@ public final class Simulate implements Callable<Integer> {
         return new ParameterException(spec.commandLine(), what);
     }
 
-    // ---- what it does ----
+    // ---- execution ----
 
     @Override
     public Integer call() throws InterruptedException, IOException {
@@ -206,7 +206,8 @@ public final class Simulate implements Callable<Integer> {
 
     private int replay(Reproduction again) throws IOException {
         Simulation simulation = simulations.apply(again);
-        Trace wild = new Trace(simulation.nodes().size(), STEPS_KEPT, step -> {}); // a healed cluster is a dull picture
+        // omits the uneventful steps after healing
+        Trace wild = new Trace(simulation.nodes().size(), STEPS_KEPT, step -> {});
         simulation.traced(step -> {
             if (trace) {
                 out.println(Trace.line(step));
@@ -240,7 +241,7 @@ public final class Simulate implements Callable<Integer> {
         }
     }
 
-    /** Says it in one line, makes it smaller, and writes it down. */
+    /** Prints the violation, shrinks it and writes a report. */
     private int fail(Violation found) throws IOException {
         out.println(found.getMessage());
         out.println("replay: " + found.reproduction().command());

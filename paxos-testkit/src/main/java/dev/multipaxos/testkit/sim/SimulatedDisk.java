@@ -16,12 +16,13 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A directory in memory that remembers what was done to it since the last force, so that a power loss can keep any part of it:
- * of the names the first so many changes, as a journaling file system does, or any of them; of a file, each sector as it was
- * after any of the writes that touched it. A killed process leaves it as it is, the forces still owed.
+ * An in-memory directory that tracks all changes since the last fsync, so that a power loss can keep any part of them.
+ * Of the directory changes it keeps either a prefix, like a journaling file system, or any subset. Each sector of a
+ * file may keep its state after any of the writes that touched it. Killing the process leaves the contents unchanged
+ * and still unsynced.
  *
- * <p>It may <i>fail</i>, and say so, or be <i>damaged</i>, and say nothing: then the storage must find it, at the latest when it
- * starts the next time.
+ * <p>The disk can <i>fail</i> and report an error, or be silently <i>corrupted</i>. The storage must detect corruption
+ * at the next start at the latest.
  */
 final class SimulatedDisk implements Disk {
 
@@ -30,7 +31,7 @@ final class SimulatedDisk implements Disk {
         private static final long serialVersionUID = 1;
     }
 
-    private static final int FORCES_UNTIL_MARKED = 2; // its own, and that of the next batch
+    private static final int FORCES_UNTIL_MARKED = 2; // the batch's own fsync and the next batch's
 
     private final String path;
     private TreeMap<String, FileContent> names = new TreeMap<>();
@@ -38,26 +39,26 @@ final class SimulatedDisk implements Disk {
     private final List<Consumer<Map<String, FileContent>>> unforcedNames = new ArrayList<>();
     private boolean locked;
 
-    // how it behaves
+    // Behavior.
     private @Nullable SplittableRandom shortWrites;
     private boolean namesInAnyOrder;
     private boolean liesAfterFailure;
 
-    // what is going to fail
-    private int failsIn = -1; // writes and forces until one fails
+    // Scheduled failures.
+    private int failsIn = -1; // writes and fsyncs until one fails
     private int readFailsIn = -1; // reads until one fails
     private int powerLostIn = -1; // operations until the power fails
-    private int powerLostAfterRename = -1; // so many after the next rename
+    private int powerLostAfterRename = -1; // the same, counted from the next rename
     private int room = Integer.MAX_VALUE; // bytes by which files can still grow
     private boolean failed;
     private boolean readFailed;
     private boolean powerLost;
 
-    // damage
+    // Corruption.
     private @Nullable SplittableRandom losesNextWrite;
-    private boolean misdirects; // the write that is lost
-    private boolean shows; // at once: the power fails when something is durable behind it
-    private int showsIn; // so many forces, when it was lost
+    private boolean misdirects; // whether the lost write lands elsewhere
+    private boolean shows; // whether the power fails as soon as later data is durable
+    private int showsIn; // fsyncs from the lost write until that power loss
     private boolean damaged;
     private boolean found;
 
@@ -65,36 +66,36 @@ final class SimulatedDisk implements Disk {
         this.path = path;
     }
 
-    // ---- what happens to it ----
+    // ---- fault injection ----
 
-    /** One of the next writes and forces fails. */
+    /** Makes one of the next writes or fsyncs fail. */
     void failIn(int operations) {
         failsIn = operations;
     }
 
-    /** The power fails at one of the next operations. */
+    /** Schedules a power loss at one of the next operations. */
     void losePowerIn(int operations) {
         powerLostIn = operations;
     }
 
-    /** The power fails soon after the next rename: what it made the way for must be there, too. */
+    /** Schedules a power loss soon after the next rename, to check that the data it publishes is durable too. */
     void losePowerAfterRename(int operations) {
         powerLostAfterRename = operations;
     }
 
-    /** Takes on those of a seed's faults that belong to a disk. */
+    /** Enables the seed's disk faults. */
     void behave(Swarm swarm, SplittableRandom random) {
         shortWrites = swarm.has(Fault.SHORT_WRITE) ? random.split() : null;
         namesInAnyOrder = swarm.has(Fault.REORDERED_NAMES);
         liesAfterFailure = swarm.has(Fault.LYING_PAGE_CACHE);
     }
 
-    /** One of the next reads fails. */
+    /** Makes one of the next reads fail. */
     void failReadIn(int reads) {
         readFailsIn = reads;
     }
 
-    /** Files can grow by so much, and no more until there is room again. */
+    /** Limits the growth of files to this many bytes until {@link #makeRoom} is called. */
     void fill(int bytes) {
         room = bytes;
     }
@@ -103,27 +104,27 @@ final class SimulatedDisk implements Disk {
         room = Integer.MAX_VALUE;
     }
 
-    /** {@return whether something was made to fail since the last {@link #release}} */
+    /** {@return whether a failure was injected since the last {@link #release}} */
     boolean hasFailed() {
         return failed;
     }
 
-    /** {@return whether a read has failed since the last {@link #release}, endured or not} */
+    /** {@return whether a read has failed since the last {@link #release}, even if the node tolerated it} */
     boolean hasFailedToRead() {
         return readFailed;
     }
 
-    /** What failed was a snapshot, which a node can do without. */
+    /** Clears the failure because it affected only a snapshot, which the node can do without. */
     void isEndured() {
         failed = false;
     }
 
-    /** {@return whether a process that ends by a failure takes the page cache with it} */
+    /** {@return whether the page cache is lost when a failure ends the process} */
     boolean losesCacheNow() {
         return powerLost || !liesAfterFailure;
     }
 
-    /** The process that used the disk is gone; what it wrote is there, forced or not. */
+    /** Records that the process using the disk has exited. Its writes remain, synced or not. */
     void release() {
         locked = false;
         failed = false;
@@ -136,7 +137,7 @@ final class SimulatedDisk implements Disk {
         showsIn = 0;
     }
 
-    /** Nothing planned fails any more. */
+    /** Cancels all scheduled failures. */
     void heal() {
         failsIn = -1;
         readFailsIn = -1;
@@ -148,9 +149,12 @@ final class SimulatedDisk implements Disk {
         makeRoom();
     }
 
-    // ---- damage ----
+    // ---- corruption ----
 
-    /** Something at rest changes, if there is anything that may: any byte, or any of a segment or a snapshot, which are few. */
+    /**
+     * Corrupts data at rest, if any is eligible. Half of the time only segments and snapshots are candidates, because
+     * they make up few of the bytes.
+     */
     void rot(SplittableRandom random) {
         boolean anywhere = random.nextBoolean();
         List<FileContent> files = new ArrayList<>();
@@ -179,24 +183,24 @@ final class SimulatedDisk implements Disk {
         }
     }
 
-    /** The next write is lost, though the disk says that it is done; or it goes to another place. */
+    /** Makes the disk acknowledge the next write but drop it, or write it to the wrong place. */
     void loseNextWrite(SplittableRandom random, boolean toAnotherPlace) {
         damaged = true;
         losesNextWrite = random;
         misdirects = toAnotherPlace;
     }
 
-    /** The write that is lost is one of the journal, and the power fails as soon as the storage must find that. */
+    /** Restricts the lost write to the journal, and cuts the power as soon as the storage must detect the loss. */
     void losePowerWhenMarked() {
         shows = true;
     }
 
-    /** {@return whether anything was done to it that the storage must find, or may overwrite unseen} */
+    /** {@return whether the disk has corruption, which the storage must detect unless it overwrites it first} */
     boolean isDamaged() {
         return damaged;
     }
 
-    /** {@return whether this failure names what was done to the disk; then the node is lost} */
+    /** {@return whether this failure reports the injected corruption, in which case the node is lost} */
     boolean isFound(Throwable failure) {
         boolean names = failure instanceof StorageException named
                 && (named.code() == StorageException.Code.DAMAGED
@@ -205,12 +209,12 @@ final class SimulatedDisk implements Disk {
         return damaged && names;
     }
 
-    /** The storage has found damage, and the node goes on all the same. */
+    /** Records that the storage detected corruption and the node continues to run. */
     void isToldOf() {
         found = true;
     }
 
-    /** {@return whether the storage has found the damage} */
+    /** {@return whether the storage has detected the corruption} */
     boolean wasFound() {
         return found;
     }
@@ -234,7 +238,7 @@ final class SimulatedDisk implements Disk {
         return random != null;
     }
 
-    /** Of what was not forced any part is left, and that is what the disk now holds. */
+    /** Simulates a power loss: a random part of the unsynced changes survives. */
     void losePower(SplittableRandom random) {
         int sectorBytes = random.nextBoolean() ? 512 : 4096;
         int kept = random.nextInt(unforcedNames.size() + 1);
@@ -250,14 +254,14 @@ final class SimulatedDisk implements Disk {
         }
     }
 
-    /** {@return an equal disk of its own} */
+    /** {@return an independent copy of this disk} */
     SimulatedDisk copy() {
         SimulatedDisk copy = new SimulatedDisk(path);
         copy.become(this);
         return copy;
     }
 
-    /** Takes over what another disk holds, as if it were all forced. */
+    /** Replaces the contents with those of another disk, treating them as fully synced. */
     void become(SimulatedDisk other) {
         names.clear();
         other.names.forEach((name, content) -> {
@@ -273,17 +277,17 @@ final class SimulatedDisk implements Disk {
         if (powerLostIn >= 0 && --powerLostIn < 0) {
             failed = true;
             powerLost = true;
-            powerLostIn = 0; // nor will anything after it succeed
+            powerLostIn = 0; // all later operations fail too
             throw new PowerLost();
         }
     }
 
-    /** Something of the same machine's is written, which is none of this disk's files: the power may fail then, too. */
+    /** Counts a write outside this disk's files on the same machine, during which the power may also fail. */
     void isUsedBeside() {
         step();
     }
 
-    /** Such a thing is lost whole. */
+    /** Records that such outside data was lost completely. */
     void isDamagedBeside() {
         damaged = true;
     }
@@ -312,7 +316,7 @@ final class SimulatedDisk implements Disk {
         return content;
     }
 
-    // ---- what the storage does with it ----
+    // ---- operations of the storage ----
 
     @Override
     public void createDirectory() {
@@ -344,7 +348,7 @@ final class SimulatedDisk implements Disk {
         return isJournal(name) && name.endsWith(".log");
     }
 
-    /** {@return whether a segment is a file that was trimmed as another one} */
+    /** {@return whether any segment reuses the file of a trimmed segment} */
     boolean holdsSegmentUsedAgain() {
         return names.entrySet().stream()
                 .anyMatch(file -> isSegment(file.getKey()) && file.getValue().isUsedAgain());

@@ -6,14 +6,14 @@ import dev.multipaxos.runtime.SteppedNode;
 import java.util.SplittableRandom;
 
 /**
- * What is to be done in one life of a node. In a process each of these jobs has a thread; here each step is an event, sooner or
- * later, whenever there is something to do.
+ * The background jobs of one incarnation of a node. In a real process each job has a thread. Here each step is an
+ * event, scheduled after a random delay whenever there is work.
  */
 final class SimulatedJobs {
 
     private static final int IDLE_TICKS = 50;
-    private static final int SNAPSHOT_ASKED_TICKS = 1_000; // an operator asks for one once in so many
-    private static final int SCRUB_PAUSE_MICROS = 1_000; // at most, between two pieces
+    private static final int SNAPSHOT_ASKED_TICKS = 1_000; // mean interval of operator snapshot requests
+    private static final int SCRUB_PAUSE_MICROS = 1_000; // maximum pause between two steps
 
     private final Simulation simulation;
     private final Swarm swarm;
@@ -25,7 +25,7 @@ final class SimulatedJobs {
     private final SimulatedScrubber scrubber;
     private final int life;
 
-    // which of them are under way
+    // The jobs in progress.
     private boolean turnPlanned;
     private boolean writing;
     private boolean executing;
@@ -58,7 +58,7 @@ final class SimulatedJobs {
         return owner.life() != life;
     }
 
-    /** The first tick is planned, and the first round of the scrubber; everything else follows. */
+    /** Schedules the first tick and the first scrubber round, which trigger everything else. */
     void begin() {
         planTick();
         if (swarm.scrubMicros() > 0 && owner.stranger() == null) {
@@ -66,7 +66,7 @@ final class SimulatedJobs {
         }
     }
 
-    /** {@return whether records were written and not forced yet} */
+    /** {@return whether records were written but not yet synced} */
     boolean isWriting() {
         return writing;
     }
@@ -104,7 +104,7 @@ final class SimulatedJobs {
         }
     }
 
-    /** The loop wakes up, mostly at once. */
+    /** Wakes the event loop, usually immediately. */
     void mailArrived() {
         if (!isOver() && node.hasMail() && !turnPlanned) {
             if (random.nextInt(4) == 0) {
@@ -119,7 +119,7 @@ final class SimulatedJobs {
     private void turn() {
         turnPlanned = false;
         try {
-            if (!owner.work().onDisk(node::turn)) { // where the loop forces
+            if (!owner.work().onDisk(node::turn)) { // the loop itself may fsync
                 return;
             }
         } catch (PaxosException.StorageRefused e) {
@@ -133,7 +133,7 @@ final class SimulatedJobs {
         transfer();
     }
 
-    /** One force at a time; what comes meanwhile is for the next. */
+    /** Starts a write. Only one fsync runs at a time, and records that arrive meanwhile wait for the next. */
     private void write() {
         if (!isOver() && !writing && node.hasRecords()) {
             idleTicks = 0;
@@ -201,7 +201,10 @@ final class SimulatedJobs {
 
     // ---- scrubbing ----
 
-    /** A piece after a pause, a round after a long one, so that it is slow as it is beside a node. */
+    /**
+     * Schedules a scrubber step. Pauses are short within a round and long between rounds, so the scrubber is as slow as
+     * on a real node.
+     */
     private void planScrub(int pauseMicros) {
         after(1L + random.nextInt(pauseMicros), Event.Kind.SCRUB, () -> {
             boolean[] more = new boolean[1];
@@ -216,8 +219,8 @@ final class SimulatedJobs {
 
     // ---- snapshots ----
 
-    /** An operator asks; what is answered must be on the disk. */
-    @SuppressWarnings("FutureReturnValueIgnored") // what is found there is told to the simulation
+    /** Requests a snapshot as an operator would, and checks that the reported snapshot is on disk. */
+    @SuppressWarnings("FutureReturnValueIgnored") // the callback reports violations to the simulation
     private void askForSnapshot() {
         node.snapshot().whenComplete((slot, failure) -> {
             if (failure == null && !facts.snapshots().reaches(slot)) {
@@ -228,7 +231,7 @@ final class SimulatedJobs {
         mailArrived();
     }
 
-    /** Writes a captured state, at once or when others have been executed since. */
+    /** Writes a captured state, either promptly or after further slots were executed. */
     private void writeSnapshot() {
         if (!isOver() && !capturing && node.hasCaptured()) {
             capturing = true;
@@ -242,7 +245,7 @@ final class SimulatedJobs {
         }
     }
 
-    /** Carries snapshots from and to others. */
+    /** Runs snapshot transfers to and from peers. */
     private void transfer() {
         if (!isOver() && !transferring && node.hasTransfers()) {
             transferring = true;

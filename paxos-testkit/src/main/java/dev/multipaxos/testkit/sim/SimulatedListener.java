@@ -7,15 +7,15 @@ import dev.multipaxos.spi.DiskSpace;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** Hears from one life of a node what an application would: for the trace and the coverage. */
+/** Receives the listener events of one incarnation of a node, for the trace and the coverage. */
 final class SimulatedListener implements NodeListener {
 
     private final SimulatedNode node;
     private final Observer observer;
     private boolean full;
-    private int provider; // of the snapshot that is on its way here
-    private int left; // the provider of the one that was given up last; 0 if the last came whole
-    private final Map<Integer, Long> sent = new TreeMap<>(); // what is on its way to others
+    private int provider; // the sender of the incoming snapshot
+    private int left; // the sender of the last aborted transfer; 0 if the last transfer completed
+    private final Map<Integer, Long> sent = new TreeMap<>(); // slots of outgoing snapshots, by receiver
 
     SimulatedListener(SimulatedNode node, Observer observer) {
         this.node = node;
@@ -33,12 +33,12 @@ final class SimulatedListener implements NodeListener {
         full = space.isFull();
     }
 
-    /** {@return whether the node has said that its disk is full, and not yet that there is room again} */
+    /** {@return whether the node's latest report is that its disk is full} */
     boolean isFull() {
         return full;
     }
 
-    /** All of them execute the same log, and nothing here is faulty. */
+    /** Fails the run: all nodes execute the same log with a correct state machine, so they must not diverge. */
     @Override
     public void copiesDiffer(String what) {
         throw new AssertionError("copies: " + what);

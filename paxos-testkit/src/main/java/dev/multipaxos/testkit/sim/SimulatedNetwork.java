@@ -19,8 +19,9 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Carries frames from node to node, each with a checksum, as the transport does: what arrives arrives whole, late, twice or not
- * at all. Connections are greeted and judged as everywhere; else it is worse than any transport, which keeps order.
+ * Carries checksummed frames between nodes, like the transport. A frame is delivered intact or not at all, and may be
+ * delayed or duplicated. Connections use the real handshake. Otherwise this network is worse than any real transport,
+ * which preserves order.
  */
 final class SimulatedNetwork {
 
@@ -28,9 +29,12 @@ final class SimulatedNetwork {
     private static final int DUPLICATE_DELAYS = 200;
     private static final int REDIAL_MICROS = 10_000;
     private static final int QUESTION_MICROS = 10 * REDIAL_MICROS;
-    private static final int DECODED_MASK = 7; // of frames that nobody watches one in eight is looked at
+    private static final int DECODED_MASK = 7; // one in eight unwatched frames is decoded and checked
 
-    /** A frame on its way: its number, what it says if that is the protocol's, the sender's life, and whether it is a copy. */
+    /**
+     * A frame in flight, with its number, its protocol message if any, the sender's incarnation, and whether it is a
+     * duplicate.
+     */
     private record Flight(
             long number,
             int from,
@@ -41,17 +45,17 @@ final class SimulatedNetwork {
             int life,
             boolean again) {}
 
-    /** Messages that do not come before a certain time. */
+    /** Messages that are held back until a given time. */
     private record Late(long until, Predicate<Message> messages) {}
 
     private final Simulation simulation;
     private final Swarm swarm;
     private final SplittableRandom random;
     private final boolean[][] cut; // by sender, receiver
-    private final int[][] admitted; // by sender, receiver: the receiver's life that has let the sender in
+    private final int[][] admitted; // by sender, receiver: the receiver's incarnation that admitted the sender
     private final long[] cloggedUntil; // by node
     private final List<@Nullable Late> late = new ArrayList<>(); // by node
-    private final List<Runnable> held = new ArrayList<>(); // brings on its way again what came as far as a clog
+    private final List<Runnable> held = new ArrayList<>(); // tasks that resend the frames held by a clog
     private long lastConnection; // of a client
 
     SimulatedNetwork(Simulation simulation, Swarm swarm, SplittableRandom random) {
@@ -65,7 +69,7 @@ final class SimulatedNetwork {
         this.late.addAll(Collections.nCopies(nodes, null));
     }
 
-    // ---- what happens to it ----
+    // ---- fault injection ----
 
     void cut(int from, int to) {
         cut[from][to] = true;
@@ -76,13 +80,16 @@ final class SimulatedNetwork {
         simulation.later(until - simulation.now(), this::release);
     }
 
-    /** Holds some of the messages to a node back until then, or the healing; no mending in between lets them go. */
+    /**
+     * Holds back some messages to a node until the given time or the final healing. Intermediate calls of {@link #heal}
+     * do not release them.
+     */
     void delay(int node, long until, Predicate<Message> messages) {
         late.set(node, new Late(until, messages));
         simulation.later(until - simulation.now(), this::release);
     }
 
-    /** {@return whether some messages are being held back; two such delays at once mostly stop everything} */
+    /** {@return whether any messages are being held back} Two such delays at once usually stop all progress. */
     boolean isDelaying() {
         return late.stream().anyMatch(held -> held != null && simulation.now() < held.until);
     }
@@ -102,7 +109,7 @@ final class SimulatedNetwork {
         all.forEach(Runnable::run);
     }
 
-    /** Mends everything; what was held back is on its way again. */
+    /** Removes all cuts and clogs and resends the frames that they held. */
     void heal() {
         for (boolean[] from : cut) {
             Arrays.fill(from, false);
@@ -111,7 +118,7 @@ final class SimulatedNetwork {
         release();
     }
 
-    /** {@return the longest time for which a message may be on its way once nothing is clogged} */
+    /** {@return the maximum time that a message is in flight when nothing is clogged} */
     long lifeMicros() {
         return (long) swarm.delayMicros() * (REORDERED_DELAYS + DUPLICATE_DELAYS);
     }
@@ -124,7 +131,7 @@ final class SimulatedNetwork {
 
     // ---- connections ----
 
-    /** Keeps a connection from one node to another while the one lives. */
+    /** Schedules a connection attempt to a peer, and retries for as long as the connecting node runs. */
     void dialLater(SimulatedTransport dialler, int peer) {
         if (!dialler.wants(peer) || !dialler.beginDialling(peer)) {
             return;
@@ -179,7 +186,7 @@ final class SimulatedNetwork {
         return ours.refusal() == null;
     }
 
-    /** A process is gone: after a while those that are connected to it notice, and dial again. */
+    /** Makes the peers of a terminated process notice the loss after a delay and reconnect. */
     void lost(SimulatedNode gone) {
         for (SimulatedNode node : simulation.nodes()) {
             if (node != gone && node.isUp()) {
@@ -188,7 +195,7 @@ final class SimulatedNetwork {
         }
     }
 
-    /** A node has ended its connection to another one, and is told so. */
+    /** Notifies a node that the connection it closed is down. */
     void hangUp(SimulatedTransport dialler, int peer) {
         SimulatedNode node = dialler.node();
         simulation.at(simulation.now() + 1, Event.Kind.DIAL, node, node.life(), peer, () -> {
@@ -197,9 +204,9 @@ final class SimulatedNetwork {
         });
     }
 
-    // ---- questions ----
+    // ---- one-shot requests ----
 
-    /** Asks somebody as a client does. There is an answer, or none, within 100 ms. */
+    /** Sends a request as a client would. It completes or fails within 100 ms. */
     void ask(SimulatedQuestion question, Bytes hello, Bytes frame) {
         SimulatedNode asker = question.asker();
         int life = asker.life();
@@ -235,7 +242,7 @@ final class SimulatedNetwork {
             }
         });
         sendFromClient(to, connection, frame);
-        simulation.at( // whatever becomes of the one that asks
+        simulation.at( // regardless of what happens to the requester
                 simulation.now() + QUESTION_MICROS,
                 Event.Kind.MESSAGE,
                 to,
@@ -244,9 +251,9 @@ final class SimulatedNetwork {
                 () -> to.clientLeft(connection));
     }
 
-    // ---- what it carries ----
+    // ---- frames ----
 
-    /** Carries a frame; {@code message} is what it says, if that is the protocol's. */
+    /** Sends a frame. {@code message} is its content if it is a protocol message, otherwise null. */
     void send(int from, int to, Bytes frame, @Nullable Message message) {
         int crc = crc(frame);
         Bytes carried = frame;
@@ -313,7 +320,7 @@ final class SimulatedNetwork {
         if (Math.max(cloggedUntil[from], cloggedUntil[to]) > simulation.now()) {
             held.add(() -> carry(flight, simulation.now() + delay()));
         } else if (isLate(to, flight.message)) {
-            held.add(() -> carry(flight, simulation.now() + 1)); // in order: what was said long ago comes first
+            held.add(() -> carry(flight, simulation.now() + 1)); // in order, oldest first
         } else if (cut[from][to]) {
             lost(flight.number, from, to, flight.message, "cut");
         } else if (crc(flight.frame) != flight.crc) {
@@ -343,7 +350,7 @@ final class SimulatedNetwork {
         }
     }
 
-    /** Sees that a frame says what it should; a test may put another in its place. */
+    /** Checks that a frame decodes to the message that was sent. A test may substitute another message. */
     private Bytes decoded(int from, int to, Bytes frame, @Nullable Message sent) {
         Bytes[] result = {frame};
         try {
@@ -378,7 +385,10 @@ final class SimulatedNetwork {
         return result[0];
     }
 
-    /** The checksum keeps such frames from the codec; were it ever to let one through, the codec must not break. */
+    /**
+     * Feeds a corrupted frame to the codec. The checksum normally filters such frames, but the codec must survive one
+     * that gets through.
+     */
     private void decodeGarbage(int to, Bytes frame) {
         try {
             PeerCodec.decode(frame, new PeerFrames() {
@@ -403,7 +413,9 @@ final class SimulatedNetwork {
 
     // ---- clients ----
 
-    /** Connects a client that is no member; false if the node is not there. */
+    /**
+     * Connects a client that is not a member. Returns the connection id, or 0 if the node is unavailable or refuses.
+     */
     long connectClient(SimulatedNode node, Bytes hello, Consumer<Bytes> frames) {
         if (!node.isUp()
                 || node.pausedUntil() > simulation.now()
@@ -414,7 +426,7 @@ final class SimulatedNetwork {
         return lastConnection;
     }
 
-    /** A client closes its connection; the node notices after a while, if it is still there. */
+    /** Closes a client's connection. The node notices after a delay, if it is still running. */
     void disconnectClient(SimulatedNode node, int life, long connection) {
         simulation.at(
                 simulation.now() + delay(),
@@ -425,7 +437,7 @@ final class SimulatedNetwork {
                 () -> node.clientLeft(connection));
     }
 
-    /** A frame of a client is on its way to a node; if that has a new life meanwhile, it is lost. */
+    /** Sends a client's frame to a node. The frame is lost if the node restarts before it arrives. */
     void sendFromClient(SimulatedNode node, long connection, Bytes frame) {
         if (!happens(Fault.LOSS)) { // as if the connection were lost with it
             simulation.at(

@@ -28,8 +28,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One node: the real one, without its threads, on a simulated disk, network and clock. What its threads do in a process are
- * events here.
+ * A real node without its threads, on a simulated disk, network and clock. The work of its threads runs as simulation
+ * events.
  */
 final class SimulatedNode {
 
@@ -45,26 +45,27 @@ final class SimulatedNode {
 
     private int life; // counts up at every start and every crash
     private int version; // of the application
-    private int upgrades; // of the limits, once it has voted: before, they are those of the founding
+    // Limit increases, made only after the node has voted. Before that, it uses the bootstrap limits.
+    private int upgrades;
     private long pausedUntil;
-    private long stillUntil; // what was put off in a pause that was cut short comes no sooner
+    private long stillUntil; // events deferred by a shortened pause still run no earlier than this
     private @Nullable SteppedNode<Bytes, Bytes> running; // null while the node is down
     private @Nullable FileStorage opened;
     private @Nullable SimulatedTransport transport;
     private @Nullable ObservedMachine machine;
     private @Nullable SimulatedListener listener;
-    private final Leading leading = new Leading(); // in all lives
+    private final Leading leading = new Leading(); // across all incarnations
 
-    private @Nullable SimulatedJobs jobs; // of this life
+    private @Nullable SimulatedJobs jobs; // of this incarnation
     private boolean hasReasonToLead; // when the last turn ended
-    private boolean confirmed; // seen in any life
-    private boolean lost; // it has stopped for good, its disk being damaged
+    private boolean confirmed; // seen in any incarnation
+    private boolean lost; // stopped permanently because its disk is corrupted
     private boolean startedWithLoss;
-    private @Nullable Stranger stranger; // null as long as it is the node itself
+    private @Nullable Stranger stranger; // null unless an impostor has replaced the node
     private boolean hasTwin;
-    private int installs; // how often it was set to a member's snapshot, in all lives
-    private boolean gone; // for good
-    private boolean joined; // or founded
+    private int installs; // peer snapshots installed, across all incarnations
+    private boolean gone; // permanently
+    private boolean joined; // also true for an initial member
     private Observer observer;
 
     SimulatedNode(Simulation simulation, Swarm swarm, SplittableRandom random, Witness witness, int id) {
@@ -95,12 +96,14 @@ final class SimulatedNode {
         return id;
     }
 
-    /** {@return whether its loop forces the journal in every case; others of such a swarm do where it suits them} */
+    /**
+     * {@return whether the loop always fsyncs the journal itself} The other nodes of such a run decide case by case.
+     */
     boolean alwaysForcesOnLoop() {
         return swarm.forcesOnLoop() && id % 2 == 0;
     }
 
-    /** With {@link Codec#bytes} the loop checks what others propose; with any other a thread does. */
+    /** With {@link Codec#bytes} the loop validates forwarded proposals. With any other codec a separate thread does. */
     private Codec<Bytes> commands() {
         return id % 3 == 0 ? Codec.bytes() : Codec.of(Bytes::toArray, Bytes::wrap);
     }
@@ -123,22 +126,22 @@ final class SimulatedNode {
         return node != null && node.replica().isLeader();
     }
 
-    /** {@return whether its storage was seen to be confirmed, in any life} */
+    /** {@return whether its storage was seen to be confirmed in any incarnation} */
     boolean isConfirmed() {
         return confirmed;
     }
 
-    /** {@return whether it has named the damage of its disk and stopped for good} */
+    /** {@return whether the node has reported disk corruption and stopped permanently} */
     boolean isLost() {
         return lost;
     }
 
-    /** Its disk has failed, or is damaged, which it has named. */
+    /** Records that the node reported a disk failure, or corruption if {@code damaged} is set. */
     void isLost(boolean damaged) {
         lost = damaged;
     }
 
-    /** {@return whether its last start found that something is lost: records, or a snapshot that they stood for} */
+    /** {@return whether the last start detected lost records or a lost snapshot} */
     boolean startedWithLoss() {
         return startedWithLoss;
     }
@@ -151,7 +154,7 @@ final class SimulatedNode {
         return pausedUntil;
     }
 
-    /** {@return when it may last have stood still, in any part} */
+    /** {@return the latest time until which any part of the node may have been paused} */
     long stillUntil() {
         return stillUntil;
     }
@@ -164,7 +167,7 @@ final class SimulatedNode {
         stillUntil = Math.max(stillUntil, time);
     }
 
-    /** {@return who watches it; what a stranger does is of no interest} */
+    /** {@return the node's observer} An impostor has a separate one whose results are ignored. */
     Observer observer() {
         return observer;
     }
@@ -173,7 +176,7 @@ final class SimulatedNode {
         return facts;
     }
 
-    /** {@return which storage it has} */
+    /** {@return the id of its storage} */
     long storageId() {
         return node().storageId();
     }
@@ -212,12 +215,12 @@ final class SimulatedNode {
         }
     }
 
-    /** {@return what it replicates, in this life} */
+    /** {@return the state machine of this incarnation} */
     ObservedMachine machine() {
         return present(machine);
     }
 
-    /** {@return all that it consists of, in this life} */
+    /** {@return the roots of this incarnation's object graph} */
     List<Object> parts() {
         return List.of(present(running), present(opened));
     }
@@ -244,9 +247,11 @@ final class SimulatedNode {
                                 : ", members of " + node.replica().register());
     }
 
-    // ---- lives ----
+    // ---- starts and stops ----
 
-    /** Puts the node together from what its disk holds. A disk that fails, or power that does, sends it down again. */
+    /**
+     * Starts the node from the contents of its disk. A disk failure or power loss during the start takes it down again.
+     */
     void start() {
         if (running != null || gone || !joined) {
             return;
@@ -321,7 +326,7 @@ final class SimulatedNode {
         } catch (StorageException | SimulatedDisk.PowerLost | LifeEnded e) {
             work.fails(e, Situation.FAILED_AT_START, "recovery: node " + id + " does not start");
             return;
-        } catch (StorageRefused e) { // its storage has kept that from its last life
+        } catch (StorageRefused e) { // the storage recorded the refusal in the previous incarnation
             isRefused(e);
             return;
         } catch (IOException e) {
@@ -353,7 +358,7 @@ final class SimulatedNode {
         }
     }
 
-    /** The process is gone; with the power goes what was not forced. */
+    /** Kills the process. A power loss may also discard unsynced data. */
     void crash(boolean powerLost) {
         SteppedNode<Bytes, Bytes> node = running;
         observer.down(id, false, node != null && node.isHoldingBack());
@@ -370,12 +375,12 @@ final class SimulatedNode {
         forget();
     }
 
-    /** Another node shall lead; 0: any. What becomes of it nobody waits for. */
+    /** Requests a leadership transfer to a node, or to any node if {@code to} is 0. The result is ignored. */
     void handOver(int to) {
         CompletableFuture<Integer> unused = node().transferLeadership(to, Duration.ofSeconds(1));
     }
 
-    /** The process ends in good order. */
+    /** Shuts the process down cleanly. */
     void stop() {
         if (work.onDisk(() -> node().close())) {
             disk.release();
@@ -386,7 +391,7 @@ final class SimulatedNode {
         }
     }
 
-    /** The power fails in the middle of a sync. */
+    /** Simulates a power loss in the middle of an fsync. */
     private void tear() {
         disk.losePowerIn(random.nextInt(3));
         try {
@@ -409,7 +414,7 @@ final class SimulatedNode {
         }
     }
 
-    // ---- what arrives ----
+    // ---- inputs ----
 
     void receive(int from, Bytes frame) {
         if (isUp()) {
@@ -444,7 +449,7 @@ final class SimulatedNode {
         return answer;
     }
 
-    /** The loop wakes up. */
+    /** Wakes the event loop. */
     void mailArrived() {
         SimulatedJobs busy = jobs;
         if (busy != null) {
@@ -452,10 +457,10 @@ final class SimulatedNode {
         }
     }
 
-    /** A turn has ended. */
+    /** Checks the node's invariants at the end of a turn. */
     void turned(SteppedNode<Bytes, Bytes> node) {
         Replica replica = node.replica();
-        if (stranger != null) { // of others than founders the log names the storage that votes
+        if (stranger != null) { // for members added later, the log names the storage that may vote
             boolean mayVote = stranger.isEmpty() && swarm.isFounder(id) && node.isConfirmed();
             check(
                     !replica.isLeader() && !mayVote,
@@ -466,7 +471,8 @@ final class SimulatedNode {
         simulation.foreignState().checkProgress(this);
         check(!(replica.isLeader() && swarm.isWitness(id)), () -> "witness: " + this + " leads");
         boolean hadReason = hasReasonToLead;
-        hasReasonToLead = replica.register().mustLead(id) || replica.isHandingOver(); // that is over in the next turn
+        // a reason that has just ended still counts for one turn
+        hasReasonToLead = replica.register().mustLead(id) || replica.isHandingOver();
         if (replica.isLeader()) {
             check(
                     hadReason || hasReasonToLead || listener == null || !listener.isFull(),
@@ -482,19 +488,19 @@ final class SimulatedNode {
         observer.turned(id, replica, node.bootCount() == 1);
     }
 
-    /** {@return the members by whom a leader must be elected, as far as the node has read the log} */
+    /** {@return the configuration that elects a leader, according to this node's log} */
     Configuration electing() {
         Replica replica = replica();
         return replica.register()
                 .at(replica.chosenUpTo() + 1, swarm.parameters().alpha());
     }
 
-    /** {@return how much it wants to lead} */
+    /** {@return the node's leader priority} */
     int priority() {
         return swarm.drew(Fault.HAND_OVER) ? id % 2 : 0;
     }
 
-    /** {@return whether it could lead if the others let it} */
+    /** {@return whether the node is eligible to lead} */
     boolean canLead() {
         return !swarm.isWitness(id)
                 && replica().register().members().contains(id)
@@ -502,7 +508,7 @@ final class SimulatedNode {
                 && !listener.isFull();
     }
 
-    /** {@return whether it would answer a read now without asking anybody} */
+    /** {@return whether the node would serve a read now without contacting a peer} */
     boolean holdsLease() {
         SteppedNode<Bytes, Bytes> node = running;
         return node != null && stranger == null && node.holdsLease();
@@ -512,7 +518,7 @@ final class SimulatedNode {
         installs++;
     }
 
-    /** {@return how often it was set to a member's snapshot} */
+    /** {@return the number of peer snapshots that the node has installed} */
     int installs() {
         return installs;
     }
@@ -523,9 +529,10 @@ final class SimulatedNode {
     }
 
     /**
-     * It comes back without the store that its state machine had, and with its own disk, once that needs the others.
+     * Restarts the node with its disk but without its state machine's store. This happens only after the journal was
+     * trimmed, so that recovery needs the peers.
      *
-     * @return false if there is none, or none that may be lost
+     * @return false if there is no store, or the store must not be lost
      */
     boolean losesStore() {
         CheckedStore store = machine == null ? null : machine.store();
@@ -533,7 +540,7 @@ final class SimulatedNode {
             return false;
         }
         if (facts.trimmedUpTo() == 0) {
-            return true; // its own log would bring everything back: let a later strike show more
+            return true; // its own log would restore everything, so leave it to a later strike
         }
         simulation.crash(this, true);
         store.lose();
@@ -543,9 +550,9 @@ final class SimulatedNode {
         return true;
     }
 
-    // ---- strangers ----
+    // ---- impostors ----
 
-    /** {@return a second process under this node's id; its disk is to be said} */
+    /** {@return a second process with this node's id} The caller sets its disk with {@link #becomes}. */
     SimulatedNode twin(SplittableRandom itsRandom) {
         hasTwin = true;
         SimulatedNode twin = new SimulatedNode(simulation, swarm, itsRandom, witness, id);
@@ -554,7 +561,7 @@ final class SimulatedNode {
         return twin;
     }
 
-    /** From its next start on it is not the node any more, but somebody who has this disk. */
+    /** Turns the node into an impostor with the given disk, from its next start on. */
     void becomes(Stranger another, SimulatedDisk content) {
         stranger = another;
         disk.become(content);
@@ -566,7 +573,7 @@ final class SimulatedNode {
         return stranger;
     }
 
-    /** {@return whether it counts among those that may be missing} */
+    /** {@return whether the node counts against the number of nodes that may be missing} */
     boolean isSpoiled() {
         return disk.isDamaged() || work.awaitsDamage() || stranger != null || hasTwin;
     }
@@ -580,25 +587,25 @@ final class SimulatedNode {
         return joined;
     }
 
-    /** It is started for the first time, on an empty disk, and is no member. */
+    /** Starts the node for the first time, on an empty disk and as a non-member. */
     void join() {
         joined = true;
         start();
     }
 
-    /** {@return what its cluster was founded with} */
+    /** {@return the cluster's bootstrap configuration} */
     Bytes foundingRecord() {
         return node().foundingRecord();
     }
 
-    /** Its application wants other members. */
+    /** Requests a membership change on this node. */
     MembershipChange changeMembers(Members.Request request) {
         MembershipChange change = node().changeMembers(request);
         mailArrived();
         return change;
     }
 
-    /** It was told that it is not who it says, or that it is no member any more. */
+    /** Handles the peers' refusal of this node, either as an impostor or as a removed member. */
     void isRefused(StorageRefused e) {
         check(
                 e.reason() == StorageRefused.Reason.REMOVED
@@ -613,7 +620,7 @@ final class SimulatedNode {
         leave();
     }
 
-    /** It is switched off, and nobody brings it back. */
+    /** Shuts the node down permanently. */
     void leave() {
         if (isUp()) {
             simulation.crash(this, true);
@@ -621,14 +628,14 @@ final class SimulatedNode {
         gone = true;
     }
 
-    /** Nothing is wrong with it any more, and it is up, if it can be. */
+    /** Clears the node's faults and starts it if possible. */
     void awake() {
         pauseUntil(0);
         disk.heal();
         start();
     }
 
-    /** {@return whether it is up and has executed all that anybody has} */
+    /** {@return whether the node is running and has executed every slot that any node has executed} */
     boolean holdsEverything() {
         return isUp() && machine().slot() == witness.executed();
     }

@@ -4,8 +4,8 @@ import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.spi.Transport.Answer;
 
 /**
- * A question that a node has asked an address. If the node's life ends, nobody is told what came of it. That the other
- * side closes the connection is not noticed: there is no answer then.
+ * A one-shot request from a node to an address. If the node stops, no outcome is delivered. The request does not notice
+ * when the other side closes the connection, and simply gets no response.
  */
 final class SimulatedQuestion {
 
@@ -19,17 +19,17 @@ final class SimulatedQuestion {
         this.answer = answer;
     }
 
-    /** {@return who asks} */
+    /** {@return the requesting node} */
     SimulatedNode asker() {
         return from.node();
     }
 
-    /** {@return whether it goes to a node} */
+    /** {@return whether the request is addressed to this node} */
     boolean isFor(SimulatedNode node) {
         return address.startsWith("node-" + node.id() + ":");
     }
 
-    /** {@return whether the node has waited for the answer, and has it now} */
+    /** Delivers the response. Returns whether the request was still pending. */
     boolean isAnswered(Bytes frame) {
         boolean open = from.ends(this);
         if (open) {
@@ -39,7 +39,7 @@ final class SimulatedQuestion {
         return open;
     }
 
-    /** There will be no answer, unless there was one. */
+    /** Fails the request unless it has already completed. */
     void fails(String why) {
         if (from.ends(this)) {
             answer.failed(address + ": " + why);

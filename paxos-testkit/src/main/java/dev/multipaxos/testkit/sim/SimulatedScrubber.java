@@ -4,20 +4,23 @@ import static dev.multipaxos.testkit.sim.Checks.check;
 
 import dev.multipaxos.storage.FileStorage;
 
-/** The storage's scrubber in one life of a node, in simulated time: it may find nothing but damage, and the repair must end that. */
+/**
+ * Runs the storage's scrubber for one incarnation of a node, in simulated time. The scrubber may report only real
+ * corruption, and repair must end the reports.
+ */
 final class SimulatedScrubber {
 
     private final SimulatedNode node;
     private final FileStorage files;
     private boolean found; // in this round
-    private boolean foundBefore; // in an earlier one, and not gone yet
+    private boolean foundBefore; // in an earlier round, and not yet repaired
 
     SimulatedScrubber(SimulatedNode node, FileStorage files) {
         this.node = node;
         this.files = files;
     }
 
-    /** Looks at the next piece. {@return false at the end of a round} */
+    /** Scrubs the next piece. Returns false at the end of a round. */
     boolean step() {
         boolean more = files.scrubStep();
         if (!more) {
@@ -31,7 +34,7 @@ final class SimulatedScrubber {
         return more;
     }
 
-    /** It says that something is damaged, or cannot be read; and that again and again, as long as nothing has taken its place. */
+    /** Handles a report of corrupt or unreadable data. The scrubber repeats the report until the data is replaced. */
     void finds(String where) {
         SimulatedDisk disk = node.disk();
         check(

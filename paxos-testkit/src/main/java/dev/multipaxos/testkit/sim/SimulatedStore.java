@@ -15,19 +15,19 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A state machine with a store of its own, for the node. The store is on the node's disk, though not in its files: when
- * the power fails there it may fail in the middle of a slot, or of an {@code install}.
+ * Presents a state machine with its own store to the node. The store shares the node's disk but is not among its files,
+ * so a power loss may occur in the middle of a slot or of an {@code install}.
  */
 record SimulatedStore(ObservedMachine machine, CheckedStore store, DurableFacts facts, SimulatedDisk disk)
         implements DurableStateMachine<Bytes, Bytes>, StateMachineWrapper {
 
-    /** {@return what a node is given to replicate: one with a store, if it has any} */
+    /** {@return the state machine for the node, which is durable if the machine has a store} */
     static StateMachine<Bytes, Bytes> of(ObservedMachine machine, DurableFacts facts, SimulatedDisk disk) {
         CheckedStore store = machine.store();
         return store == null ? machine : new SimulatedStore(machine, store, facts, disk);
     }
 
-    /** A moment in which the power may fail. */
+    /** Marks a point at which the power may fail. */
     private void pass() {
         try {
             disk.isUsedBeside();

@@ -18,13 +18,13 @@ import java.util.TreeSet;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** One life's end of the {@link SimulatedNetwork}. What is said leaves with the next flush. */
+/** One incarnation's endpoint of the {@link SimulatedNetwork}. Frames are queued until the next flush. */
 final class SimulatedTransport implements Transport {
 
     private final SimulatedNetwork network;
     private final SimulatedNode node;
     private final int life;
-    /** What leaves with the next flush; the peer is 0 if it goes to a client. */
+    /** A frame that awaits the next flush. The peer is 0 if the frame goes to a client. */
     private record Unflushed(int peer, Runnable sending) {}
 
     private final Set<Integer> wanted = new TreeSet<>(); // the peers that are to be connected
@@ -33,10 +33,10 @@ final class SimulatedTransport implements Transport {
     private final Map<Long, Consumer<Bytes>> clients = new HashMap<>(); // by connection
     private final Map<Integer, Edge.SnapshotChunk> parts = new HashMap<>(); // the last one, by receiver
     private final List<Unflushed> unflushed = new ArrayList<>();
-    private final Set<SimulatedQuestion> questions = new LinkedHashSet<>(); // open
+    private final Set<SimulatedQuestion> questions = new LinkedHashSet<>(); // pending
     private @Nullable Receiver receiver;
     private boolean closed;
-    private @Nullable Message saying; // what the next frame says, if it is the protocol's
+    private @Nullable Message saying; // the content of the next frame, if it is a protocol message
 
     SimulatedTransport(SimulatedNetwork network, SimulatedNode node) {
         this.network = network;
@@ -48,7 +48,7 @@ final class SimulatedTransport implements Transport {
         return node;
     }
 
-    /** {@return whether the process that it belongs to is still there} */
+    /** {@return whether the owning process is still running} */
     boolean isUp() {
         return !closed && node.life() == life && node.isUp();
     }
@@ -87,7 +87,7 @@ final class SimulatedTransport implements Transport {
         return wanted.contains(peer);
     }
 
-    // ---- questions
+    // ---- one-shot requests
 
     @Override
     public void ask(String address, Bytes hello, Bytes question, Answer answer) {
@@ -96,14 +96,14 @@ final class SimulatedTransport implements Transport {
         network.ask(asked, hello, question);
     }
 
-    /** {@return whether a question was open; it is not any more} */
+    /** Marks a request as complete. Returns whether it was still pending. */
     boolean ends(SimulatedQuestion question) {
         return isUp() && questions.remove(question);
     }
 
     // ---- links to peers
 
-    /** {@return whether it was not dialling this peer already} */
+    /** Starts a connection attempt. Returns false if one to this peer is already in progress. */
     boolean beginDialling(int peer) {
         return dialling.add(peer);
     }
@@ -117,14 +117,14 @@ final class SimulatedTransport implements Transport {
         receiver().onPeerConnected(peer.id());
     }
 
-    /** The other side of a link is gone. */
+    /** Handles the loss of the remote end of a link. */
     void unlinked(int peer) {
         if (links.remove(peer)) {
             receiver().onPeerDisconnected(peer);
         }
     }
 
-    /** The next frame says this. */
+    /** Sets the protocol message that the next frame carries. */
     void saying(Message message) {
         saying = message;
     }
@@ -146,7 +146,7 @@ final class SimulatedTransport implements Transport {
         return true;
     }
 
-    /** Takes the ordinary way: in a simulation nothing waits for what is large. */
+    /** Uses the ordinary link, because large frames delay nothing in a simulation. */
     @Override
     public boolean sendBulk(int peer, Bytes head, Bytes body) {
         if (!isUp() || !links.contains(peer)) {
@@ -196,17 +196,17 @@ final class SimulatedTransport implements Transport {
 
     // ---- clients
 
-    /** A client has come; what is sent to it goes to {@code frames}. */
+    /** Registers a client. {@code frames} receives the frames sent to it. */
     void connectClient(long connection, Consumer<Bytes> frames) {
         clients.put(connection, frames);
     }
 
-    /** {@return whether a client is still there: what it sent before it left is lost, if that comes later} */
+    /** {@return whether the client is still connected} Frames that arrive after it disconnected are dropped. */
     boolean hasClient(long connection) {
         return clients.containsKey(connection);
     }
 
-    /** A client is gone. */
+    /** Unregisters a client. */
     void disconnectClient(long connection) {
         if (clients.remove(connection) != null) {
             receiver().onClientClosed(connection);

@@ -11,8 +11,8 @@ import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A witness, for the node. It executes all the same, so that what it would know is compared with the others, but takes no snapshots: it has to do
- * with those of others.
+ * The state machine of a witness member. Unlike a real witness it executes commands, so that its log can be compared
+ * with the others. It takes no snapshots and has to use those of other members.
  */
 record SimulatedWitness(ObservedMachine machine) implements StateMachine<Bytes, Bytes>, StateMachineWrapper, Stateless {
 

@@ -13,22 +13,25 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A whole cluster in one thread: the real protocol, driver, codecs and file storage on simulated disks, networks and clocks. One
- * seed decides everything; the same seed does the same thing again, event by event.
+ * Runs a whole cluster in one thread: the real protocol, driver, codecs and file storage on simulated disks, networks
+ * and clocks. The seed determines everything, so the same seed repeats the same run, event by event.
  *
- * <p>A run first lets things go wrong, and checks after every event what must never be false. Then it heals a quorum or more,
- * and the cluster must go on: elect one leader that stays, choose a new command, and agree on everything.
+ * <p>A run first injects faults and checks the safety invariants after every event. Then it heals at least a quorum,
+ * and the cluster must make progress: elect one stable leader, choose (commit) a new command, and converge.
  *
- * <p>Not thread-safe, and runs once.
+ * <p>Not thread-safe. An instance runs only once.
  */
 public final class Simulation {
 
-    private static final int BLIND_SEARCHES = 8; // one seed in so many
-    /** A disk is not repaired while a snapshot is sent, or was sent lately: 30 s of a clock that runs fifty times as fast. */
+    private static final int BLIND_SEARCHES = 8; // one in this many seeds searches for a linearization without the log
+    /**
+     * Extra time for repair, which waits during and shortly after a snapshot transfer: 30 s on a clock that runs fifty
+     * times as fast.
+     */
     private static final long REPAIR_MICROS = 1_200_000;
 
     private static final int STEPS_KEPT = 1_000;
-    private static final long QUIET_MICROS = 40_000_000; // whom a snapshot was sent to is forgotten after 30 s
+    private static final long QUIET_MICROS = 40_000_000; // a snapshot's receiver is forgotten after 30 s
     private static final long HASH_MULTIPLIER = 0x9E3779B97F4A7C15L;
 
     private final long seed;
@@ -56,24 +59,24 @@ public final class Simulation {
     private long traceHash;
     private long elections;
     private long crashes;
-    private @Nullable AssertionError found; // where what is thrown goes no further
+    private @Nullable AssertionError found; // a violation from a context that swallows exceptions
 
     /**
-     * Draws a cluster and what goes wrong in it.
+     * Creates a simulation with a random cluster and random faults.
      *
-     * @param seed decides everything
-     * @param config what may be drawn
+     * @param seed the source of all random choices
+     * @param config the options that the seed chooses from
      */
     public Simulation(long seed, SimulationConfig config) {
         this(seed, config, new Registers());
     }
 
     /**
-     * Draws a cluster that replicates something of the caller's, and what goes wrong in it.
+     * Creates a simulation of the caller's workload, with a random cluster and random faults.
      *
-     * @param seed decides everything
-     * @param config what may be drawn
-     * @param workload what is replicated
+     * @param seed the source of all random choices
+     * @param config the options that the seed chooses from
+     * @param workload the state machine to replicate and its commands
      */
     public Simulation(long seed, SimulationConfig config, Workload<?, ?> workload) {
         this(seed, config, workload, Sabotage.NONE);
@@ -106,7 +109,7 @@ public final class Simulation {
     }
 
     /**
-     * Keeps the last steps, for {@link Violation#trace}. Slower; changes nothing else.
+     * Keeps the last steps for {@link Violation#trace}. This slows the run but does not change it.
      *
      * @return this
      */
@@ -114,23 +117,24 @@ public final class Simulation {
         return traced(step -> {});
     }
 
-    /** Keeps the last steps, and shows all of them to a listener. */
+    /** Keeps the last steps and passes every step to a listener. */
     Simulation traced(Consumer<Step> listener) {
         observer.keep(STEPS_KEPT, listener);
         return this;
     }
 
-    /** {@return what the seed drew, for people} */
+    /** {@return a human-readable description of the cluster and faults that the seed chose} */
     public String describe() {
         return swarm.toString();
     }
 
     /**
-     * Runs it.
+     * Runs the simulation.
      *
-     * @param maxEvents how many events things may go wrong for; those of the healing come on top
-     * @return what it came to
-     * @throws Violation if something was false that must never be, or the healed cluster did not go on
+     * @param maxEvents the number of events during which faults are injected; the events of the healing phase are
+     *     additional
+     * @return the outcome
+     * @throws Violation if a safety invariant was violated, or the healed cluster made no progress
      */
     public Result run(long maxEvents) {
         try {
@@ -197,8 +201,8 @@ public final class Simulation {
     }
 
     /**
-     * Something was false that must never be, and to throw it would not end the run: a node answers for what a query throws, a
-     * future for what its dependents do. It ends with this event.
+     * Reports a violation from a context where throwing would not end the run: a node catches the exceptions of
+     * queries, and a future those of its dependents. The run ends after the current event.
      */
     void found(Throwable wrong) {
         if (found == null) {
@@ -216,12 +220,12 @@ public final class Simulation {
         queue.add(new Event(time, sequence++, kind, node, life, detail, action));
     }
 
-    /** Something happens to the world, after a while. */
+    /** Schedules an event in the environment after a delay. */
     void later(long micros, Runnable action) {
         at(now + micros, Event.Kind.FAULT, null, 0, 0, action);
     }
 
-    // ---- what the parts ask for ----
+    // ---- services for the components ----
 
     long now() {
         return now;
@@ -235,7 +239,7 @@ public final class Simulation {
         return calm;
     }
 
-    /** {@return whether somebody wants to see every message: a reader of the trace, or a test that changes some} */
+    /** {@return whether every message must be decoded, for the trace or for a test that modifies messages} */
     boolean isWatched() {
         return observer.trace() != null || sabotage != Sabotage.NONE;
     }
@@ -286,7 +290,7 @@ public final class Simulation {
         node.crash(powerLost);
     }
 
-    /** Stops a node that nobody brings back. */
+    /** Stops a node permanently. */
     private void stopForGood(SimulatedNode node) {
         if (node.isUp()) {
             crash(node, true);
@@ -294,15 +298,15 @@ public final class Simulation {
         node.pauseUntil(Long.MAX_VALUE);
     }
 
-    /** Brings a node back, sooner or later. */
+    /** Restarts a node after a random delay. */
     void restartLater(SimulatedNode node) {
         long down = calm ? 1 : 1 + restarts.nextInt(20 * swarm.parameters().electionTicks() * Swarm.TICK_MICROS);
         at(now + down, Event.Kind.START, node, 0, 0, node::start);
     }
 
-    // ---- the end ----
+    // ---- healing ----
 
-    /** Brings back enough nodes for every quorum, perhaps all, and sees that they go on. */
+    /** Restarts enough nodes for every quorum, possibly all, and checks that they make progress. */
     private void heal() {
         calm = true;
         network.heal();
@@ -312,7 +316,7 @@ public final class Simulation {
         List<SimulatedNode> sound = new ArrayList<>(repairs.sound());
         boolean sameMembers = !swarm.drew(Fault.NEW_MEMBERS);
         int more = sameMembers ? random.nextInt(1 + sound.size() - swarm.needed()) : 0;
-        boolean founded = nodes.stream().allMatch(SimulatedNode::isConfirmed); // which may take all of them
+        boolean founded = nodes.stream().allMatch(SimulatedNode::isConfirmed); // bootstrap may need all nodes
         while (founded && more-- > 0) {
             away.add(sound.remove(random.nextInt(sound.size())));
         }
@@ -329,7 +333,8 @@ public final class Simulation {
         strangers.comeAgain(back);
         observer.world(() -> "healed: " + back);
         long slots =
-                witness.executed() + clients.open().size() + 1; // to catch up with, and what waits: a slot may hold one
+                // Slots to catch up on, plus pending calls, each of which may need its own slot.
+                witness.executed() + clients.open().size() + 1;
         long bound = 200 * electionMicros + 20L * Swarm.TICK_MICROS * slots + swarm.transferMicros();
         await(bound, "identity: whoever comes without a node's memory is told so, and stops", back, strangers::areGone);
         await(
@@ -344,7 +349,7 @@ public final class Simulation {
             back.remove(gone);
             stopForGood(gone);
         });
-        long[] askAgainAt = {now}; // a call may end without an answer, its session having expired meanwhile
+        long[] askAgainAt = {now}; // a call may fail because its session has expired, so retry
         List<SimulatedNode> owing = new ArrayList<>(back);
         List<SimulatedNode> reading = new ArrayList<>(back);
         await(
@@ -387,7 +392,7 @@ public final class Simulation {
                 () -> back.stream()
                         .allMatch(
                                 SimulatedNode
-                                        ::holdsEverything)); // sessions are kept alive through the log all the time
+                                        ::holdsEverything)); // session keep-alives continually add slots
         mustBeEqual(back);
         if (Leftovers.canLook()) {
             clients.disconnect();
@@ -430,7 +435,7 @@ public final class Simulation {
                 () -> "liveness: a leader that all hear keeps its ballot, " + stays + ": " + back);
     }
 
-    /** What is under way differs from one look to the next; what nobody will ever take away is there at each. */
+    /** Checks for leaks. State that is in flight varies between scans, while leaked state appears in all of them. */
     private void mustBeEmpty(List<SimulatedNode> back) {
         for (SimulatedNode node : back) {
             Leftovers leftovers = new Leftovers();

@@ -9,20 +9,24 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 
 /**
- * What a seed may draw from, and what of it does not happen. It has a readable form, {@link #parse}, which a failure prints.
+ * The options that a seed chooses from, and the choices that are suppressed. A failure prints the text form, which
+ * {@link #parse} reads.
  *
- * <p>A fault that is not in {@code faults} is never drawn, so everything is drawn differently. One in {@code without}, or a
- * strike in {@code skipped}, is drawn, and then does not happen: all other draws stay, which is how a failure is made smaller.
+ * <p>A fault that is not in {@code faults} is never chosen, which changes all other random choices. A fault in {@code
+ * without}, or a strike (one injection of a fault) in {@code skipped}, is chosen but suppressed. All other choices then
+ * stay the same, which is how a failure is shrunk.
  *
- * @param sizeMin the fewest nodes
- * @param sizeMax the most nodes
- * @param faults what may go wrong
- * @param forced what goes wrong whether it was drawn or not
- * @param without what does not go wrong though it was drawn
- * @param skipped the numbers, from 1 on, of the strikes of chaos that do not happen
- * @param commandsMax how many commands and reads clients ask for before the healing; then they are silent
- * @param unboundedEvery damage to disks is <i>bounded</i>: so few of them are hit that the others hold every quorum, and must go
- *     on. Of so many seeds that draw damage one is <i>unbounded</i>: any disk is hit, and only safety is asked for; 0 for none
+ * @param sizeMin the minimum number of nodes
+ * @param sizeMax the maximum number of nodes
+ * @param faults the faults that may be chosen
+ * @param forced the faults that are enabled whether or not they were chosen
+ * @param without the faults that are suppressed even if they were chosen
+ * @param skipped the numbers, counted from 1, of the strikes that are suppressed
+ * @param commandsMax the maximum number of commands and reads that clients submit before healing
+ * @param unboundedEvery disk corruption is normally <i>bounded</i>: the intact disks still form every quorum, and the
+ *     cluster must make progress. One in this many seeds with corruption is <i>unbounded</i>: any disk may be hit, and
+ *     only safety is checked. 0 disables unbounded runs
+ * @param newcomers the maximum number of nodes that may join when the membership changes
  */
 public record SimulationConfig(
         int sizeMin,
@@ -35,22 +39,22 @@ public record SimulationConfig(
         int unboundedEvery,
         int newcomers) {
 
-    /** One to five nodes, everything may go wrong. */
+    /** One to five nodes, with all faults allowed. */
     public static final SimulationConfig DEFAULT = new SimulationConfig(1, 5, EnumSet.allOf(Fault.class));
 
     private static final int UNBOUNDED_EVERY = 8;
     private static final int NEWCOMERS = 4;
 
-    /** The most nodes that may come. */
+    /** The maximum number of nodes that may join. */
     static final int NEWCOMERS_MAX = 1_000;
 
-    /** The most nodes that there may be. */
+    /** The maximum initial cluster size. */
     static final int SIZE_MAX = 9;
 
     /**
-     * Checks the numbers.
+     * Validates the configuration.
      *
-     * @throws IllegalArgumentException if there is no such cluster
+     * @throws IllegalArgumentException if a number is out of range
      */
     public SimulationConfig {
         if (sizeMin < 1 || sizeMax < sizeMin || sizeMax > SIZE_MAX) {
@@ -71,11 +75,11 @@ public record SimulationConfig(
     }
 
     /**
-     * Says what may be drawn; all of it happens, and of eight seeds that draw damage, it is unbounded in one.
+     * Creates a configuration that suppresses nothing. Corruption is unbounded in one of eight seeds that choose it.
      *
-     * @param sizeMin the fewest nodes
-     * @param sizeMax the most nodes
-     * @param faults what may go wrong
+     * @param sizeMin the minimum number of nodes
+     * @param sizeMax the maximum number of nodes
+     * @param faults the faults that may be chosen
      */
     public SimulationConfig(int sizeMin, int sizeMax, Collection<Fault> faults) {
         this(
@@ -90,16 +94,16 @@ public record SimulationConfig(
     }
 
     /**
-     * Says everything but how many nodes may come: a few.
+     * Creates a configuration in which up to four nodes may join.
      *
-     * @param sizeMin the fewest nodes
-     * @param sizeMax the most nodes
-     * @param faults what may go wrong
-     * @param forced what goes wrong whether it was drawn or not
-     * @param without what does not go wrong though it was drawn
-     * @param skipped the strikes of chaos that do not happen
-     * @param commandsMax how many commands and reads clients ask for before the healing
-     * @param unboundedEvery of so many seeds that draw damage one is unbounded; 0 for none
+     * @param sizeMin the minimum number of nodes
+     * @param sizeMax the maximum number of nodes
+     * @param faults the faults that may be chosen
+     * @param forced the faults that are enabled whether or not they were chosen
+     * @param without the faults that are suppressed even if they were chosen
+     * @param skipped the numbers of the strikes that are suppressed
+     * @param commandsMax the maximum number of commands and reads that clients submit before healing
+     * @param unboundedEvery one in this many seeds with corruption is unbounded; 0 for none
      */
     public SimulationConfig(
             int sizeMin,
@@ -114,11 +118,11 @@ public record SimulationConfig(
     }
 
     /**
-     * Reads what {@link #toString} writes, such as {@code nodes=3..5,faults=LOSS+KILL} or {@code faults=-SLOW_DISK}.
+     * Parses the output of {@link #toString}, such as {@code nodes=3..5,faults=LOSS+KILL} or {@code faults=-SLOW_DISK}.
      *
-     * @param text {@code default}, or settings with commas between them
-     * @return what it says; what it does not say is as in {@link #DEFAULT}
-     * @throws IllegalArgumentException if it is no such text; the message says what is wrong and what is possible
+     * @param text {@code default}, or comma-separated settings
+     * @return the configuration; omitted settings are as in {@link #DEFAULT}
+     * @throws IllegalArgumentException if the text is invalid; the message states the error and the valid choices
      */
     public static SimulationConfig parse(String text) {
         return ConfigText.parse(text);

@@ -1,31 +1,32 @@
 package dev.multipaxos.testkit.sim;
 
 /**
- * What a good simulation reaches sometimes. None of it is wrong; but a simulation that never comes to it has not tried the code
- * that deals with it. All is seen from outside, in messages, records and what a replica shows of itself.
+ * Coverage points that a good simulation reaches at times. None is an error, but a simulation that never reaches one
+ * has not tested the code that handles it. All are observed from outside, in messages, records and a replica's visible
+ * state.
  */
 public enum Situation {
     // ---- elections ----
-    /** A node began to lead. */
+    /** A node became leader. */
     ELECTED,
     /** A pre-vote was refused. */
     PRE_VOTE_REFUSED,
-    /** Two nodes campaigned at once, each with a ballot of its own. */
+    /** Two nodes campaigned at the same time, each with its own ballot. */
     TWO_CANDIDATES,
-    /** Two nodes led at once, the older one without knowing that it was deposed. */
+    /** Two nodes were leader at the same time, the older one unaware that it was deposed. */
     TWO_LEADERS,
-    /** A leader stepped down while slots that it had proposed in were not chosen. */
+    /** A leader stepped down while some of its proposed slots were not yet chosen. */
     STEPPED_DOWN_WITH_OPEN_SLOTS,
-    /** A leader stepped down though it knew of no higher ballot: it heard no quorum. */
+    /** A leader that knew of no higher ballot stepped down because it lost contact with a quorum. */
     STEPPED_DOWN_UNHEARD,
-    /** A node that had crashed led again, in another life. */
+    /** A node became leader after a restart. */
     LED_IN_ANOTHER_LIFE,
-    /** A promise was cut into chunks. */
+    /** A promise was split into chunks. */
     PROMISE_IN_CHUNKS,
-    /** A promise told of a slot that its sender knew to be chosen. */
+    /** A promise reported a slot that its sender knew to be chosen. */
     PROMISE_TOLD_CHOICE,
 
-    /** A ballot was not promised, because a lease was granted to another node, or may have been in an earlier life. */
+    /** A node withheld a promise because it had granted a lease to another node, or may have before a restart. */
     PROMISE_BARRED,
 
     // ---- merging ----
@@ -39,59 +40,64 @@ public enum Situation {
     // ---- phase 2 ----
     /** A slot was chosen while one below it was not. */
     CHOSEN_OUT_OF_ORDER,
-    /** A message of a ballot that was too low was rejected. */
+    /** A message was rejected because its ballot was too low. */
     OLD_BALLOT_REJECTED,
-    /** An acceptor voted again for what it had voted for at that very ballot. */
+    /** An acceptor repeated its vote for the same value at the same ballot. */
     VOTE_REPEATED,
-    /** An acceptor gave a slot to a higher ballot, which had another value for it. */
+    /** An acceptor replaced its vote with a different value from a higher ballot. */
     VOTE_REPLACED,
-    /** An acceptor voted for what it knew to be chosen. */
+    /** An acceptor voted for a value that it knew to be chosen. */
     VOTE_FOR_CHOICE,
-    /** An accept came for a slot in which the receiver knows another value to be chosen, and nothing of a higher ballot. */
+    /**
+     * An accept arrived for a slot in which the receiver knew another value to be chosen, but knew of no higher ballot.
+     */
     ACCEPT_OF_ANOTHER_CHOICE,
-    /** An accept came for a slot that is cleared here. */
+    /** An accept arrived for a slot that the receiver had cleared from memory. */
     ACCEPT_OF_CLEARED_SLOT,
-    /** An accept was further ahead than the ring holds, and got no answer. */
+    /** An accept was too far ahead for the in-memory ring and got no response. */
     ACCEPT_BEYOND_RING,
-    /** A watermark covered a slot that the receiver holds at another ballot, and was not believed. */
+    /**
+     * A leader's watermark (commit index) covered a slot that the receiver had accepted at another ballot, so the
+     * receiver did not mark the slot as chosen.
+     */
     WATERMARK_NOT_BELIEVED,
 
     // ---- catch-up and dropping ----
-    /** A node learned a choice from another that it had not voted for. */
+    /** A node learned from a peer a chosen value that it had not voted for. */
     CHOICE_LEARNED,
-    /** A candidate fetched what it lacked. */
+    /** A candidate fetched values that it was missing. */
     CATCH_UP_OF_CANDIDATE,
-    /** A leader fetched what it lacked. */
+    /** A leader fetched values that it was missing. */
     CATCH_UP_OF_LEADER,
-    /** A laggard was served from the journal. */
+    /** A lagging member was served from the journal. */
     CATCH_UP_FROM_JOURNAL,
-    /** A prefix that all hold was cleared from memory. */
+    /** A prefix that all members hold was cleared from memory. */
     CLEARED,
 
     // ---- snapshots ----
     /** A node took a snapshot. */
     SNAPSHOT_TAKEN,
-    /** A snapshot could not be written, or not be read, because the disk failed; the node went on. */
+    /** A disk failure prevented writing or reading a snapshot, and the node continued. */
     SNAPSHOT_FAILED,
-    /** A node began with a snapshot of its own when it was started again. */
+    /** A node restored its own snapshot at a restart. */
     RESTORED_AT_START,
-    /** A node that followed, or knew no leader, was set to another's snapshot. */
+    /** A follower, with or without a known leader, installed a peer's snapshot. */
     INSTALLED_AS_FOLLOWER,
-    /** A node that campaigned was set to another's snapshot. */
+    /** A candidate installed a peer's snapshot. */
     INSTALLED_AS_CANDIDATE,
-    /** A command that had been asked for before its member was set to another's snapshot was answered. */
+    /** A command that was submitted before its member installed a peer's snapshot received its result. */
     ANSWERED_AFTER_INSTALL,
-    /** A part of a snapshot did not come, and was asked for again. */
+    /** A snapshot chunk did not arrive and was requested again. */
     TRANSFER_RESUMED,
-    /** A node gave up a snapshot that was on its way to it. */
+    /** A node aborted an incoming snapshot transfer. */
     TRANSFER_GIVEN_UP,
-    /** A node that was being sent a snapshot left its sender for another member. */
+    /** A node that was receiving a snapshot switched to another sender. */
     PROVIDER_CHANGED,
-    /** A node took a snapshot and trimmed less than that allows, because a member was being sent an older one. */
+    /** A node trimmed less than its new snapshot allowed, because it was sending an older snapshot to a member. */
     TRIM_HELD_BY_TRANSFER,
-    /** A start found a journal the first records of which were trimmed. */
+    /** A node started from a journal whose first records were trimmed. */
     TRIMMED,
-    /** A start found a journal in which a segment that was trimmed had become another one. */
+    /** A node started from a journal in which a trimmed segment's file was reused. */
     SEGMENT_USED_AGAIN,
 
     // ---- reads ----
@@ -99,82 +105,82 @@ public enum Situation {
     READ_CONFIRMED,
     /** A read was refused, at a follower or at a leader that stepped down. */
     READ_REFUSED,
-    /** A leader got the acknowledgement of a round of reads when a later round was open. */
+    /** A leader received the acknowledgement of a read round after it had started a later round. */
     READ_ROUND_OVERTAKEN,
 
     // ---- calls ----
-    /** A command was executed a second time and got the answer of the first, the session having kept it. */
+    /** A duplicate command received the original result, which the session had kept. */
     REPEAT_ANSWERED,
-    /** A client sent a command again and was answered. */
+    /** A client retried a command and received the result. */
     ANSWERED_AFTER_RETRY,
-    /** A command came too far ahead of its session's floor and was void. */
+    /** A command's sequence number was too far ahead of its session's floor, so the command was not executed. */
     OUTSIDE_WINDOW,
-    /** A member's call ended because the member's session was gone. */
+    /** A member's call failed because the member's session no longer existed. */
     SESSION_LOST,
-    /** A deadline passed after the command had left. */
+    /** A deadline passed after the command was sent. */
     OUTCOME_UNKNOWN,
-    /** A member had no room for a call. */
+    /** A member rejected a call because it was overloaded. */
     OVERLOADED,
-    /** A member carried commands to another that led. */
+    /** A member forwarded commands to the leader. */
     FORWARDED,
 
     // ---- versions ----
-    /** Every member ran a later version of the application, or took larger commands, and the log said so. */
+    /** The log recorded that every member runs a later application version or accepts larger commands. */
     LEVELS_RAISED,
 
     // ---- the network ----
-    /** A message arrived again when its ballot was dead. */
+    /** A duplicate message arrived after its ballot was superseded. */
     DUPLICATE_OF_DEAD_BALLOT,
     /** A message arrived after its sender had crashed. */
     MESSAGE_OF_EARLIER_LIFE,
     /** A message arrived at a node that was down. */
     MESSAGE_TO_NOBODY,
 
-    /** A leader that held a lease was asked for a read. */
+    /** A leader that held a lease received a read. */
     READ_WITH_LEASE,
 
     // ---- crashes and disks ----
     /** A leader crashed with slots that were not chosen. */
     LEADER_CRASHED_WITH_OPEN_SLOTS,
-    /** A node crashed while a binding message waited for its disk. */
+    /** A node crashed while a message was waiting for an fsync before it could be sent. */
     CRASHED_WITH_MESSAGE_AT_GATE,
-    /** All nodes were down at once. */
+    /** All nodes were down at the same time. */
     ALL_DOWN,
-    /** A loop forced the journal itself. */
+    /** An event loop fsynced the journal itself. */
     FORCED_ON_LOOP,
     /** A node stopped because its disk failed. */
     STOPPED_BY_DISK,
-    /** A node took no values any more, because its disk was nearly full. */
+    /** A node stopped accepting values because its disk was nearly full. */
     NO_VALUES_ON_FULL_DISK,
-    /** A node that had taken no values took them again, because there was room. */
+    /** A node resumed accepting values because disk space was available again. */
     VALUES_AGAIN_WITH_ROOM,
     /** A call was refused because the member's disk was nearly full. */
     REFUSED_ON_FULL_DISK,
-    /** A node found that its disk was damaged, named it, and stopped for good. */
+    /** A node detected disk corruption, reported it and stopped permanently. */
     DAMAGE_FOUND,
-    /** A start found nothing wrong with a disk on which the start before had found that something was lost. */
+    /** A start found a disk intact on which the previous start had detected data loss. */
     DISK_REPAIRED,
-    /** The scrubber found damage that nobody had come to; the node went on. */
+    /** The scrubber found corruption that no read had encountered, and the node continued. */
     SCRUB_FOUND_DAMAGE,
-    /** A round of the scrubber found nothing where one before had found damage: a snapshot and a trim do without it. */
+    /** A scrubber round found no corruption after an earlier one had: a snapshot and a trim made the data obsolete. */
     DAMAGE_REPAIRED,
-    /** A node that had lost chosen values was whole again, because others told it the values. */
+    /** A node that had lost chosen values recovered by fetching them from its peers. */
     REBUILT_BY_VALUES,
-    /** A node that had lost chosen values was whole again, because another's snapshot stands for them. */
+    /** A node that had lost chosen values recovered by installing a peer's snapshot that covers them. */
     REBUILT_BY_SNAPSHOT,
-    /** A slot in which a node did not know what it had voted for was known again. */
+    /** A node resolved a slot for which it had lost its own vote. */
     UNKNOWN_SLOT_RESOLVED,
     /** A node whose disk was wiped was refused, and stopped. */
     WIPED_NODE_REFUSED,
-    /** A node that came back on an older copy of its disk was refused, and stopped. */
+    /** A node that restarted on an older copy of its disk was refused, and stopped. */
     OLD_COPY_REFUSED,
-    /** A second process under a node's id was refused, and stopped. */
+    /** A second process with a node's id was refused, and stopped. */
     TWIN_REFUSED,
-    /** A node did not come up: the power or the disk failed during the start. */
+    /** A power loss or disk failure prevented a node from starting. */
     FAILED_AT_START,
-    /** A start found less than was appended: a tail that was not forced is gone, and cut. */
+    /** A start found fewer records than were appended: an unsynced tail was lost and truncated. */
     TAIL_LOST,
-    /** A start found records that had never been forced. */
+    /** A start found records that had never been synced. */
     TAIL_KEPT,
     /** A node refused to start on the store of another cluster. */
     FOREIGN_STORE_REFUSED,

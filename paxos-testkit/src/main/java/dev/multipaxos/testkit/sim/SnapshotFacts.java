@@ -9,39 +9,39 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which snapshots are on one node's disk, or may be, over all its lives, and what is in them; and how far the state
- * machine's own store stands for the log, if it has one.
+ * Tracks, across all incarnations of a node, which snapshots are or may be on its disk, their contents, and how much of
+ * the log the state machine's own store covers, if it has one.
  */
 final class SnapshotFacts {
 
     private final int node;
-    private final Map<SnapshotStore.Id, Bytes> written = new HashMap<>(); // whole; durable or not
-    private long upTo; // the newest one that is durable and counts ends here
-    private long triedUpTo; // the newest that is durable and was on trial ends here
-    private long storedUpTo; // the state machine's own store cannot lose what is up to here
+    private final Map<SnapshotStore.Id, Bytes> written = new HashMap<>(); // complete, but not necessarily durable
+    private long upTo; // the slot of the newest durable, verified snapshot
+    private long triedUpTo; // the slot of the newest snapshot that was durable while unverified
+    private long storedUpTo; // the state machine's own store is durable up to this slot
 
     SnapshotFacts(int node) {
         this.node = node;
     }
 
-    /** A snapshot is about to be made durable. */
+    /** Records a snapshot that is about to be made durable. */
     void commits(SnapshotStore.Id id, Bytes content) {
         written.put(id, content);
     }
 
-    /** The store says that it is. */
+    /** Records that the snapshot store reports the snapshot as durable. */
     void isDurable(SnapshotStore.Id id) {
         mustBeWritten(id);
         upTo = Math.max(upTo, id.slot());
     }
 
-    /** A snapshot is durable, and on trial. */
+    /** Records that a snapshot is durable but unverified. */
     void isOnTrial(SnapshotStore.Id id) {
         mustBeWritten(id);
         triedUpTo = Math.max(triedUpTo, id.slot());
     }
 
-    /** One is about to count. */
+    /** Checks a snapshot that is about to be promoted to verified. */
     void settles(SnapshotStore.Id id) {
         mustBeWritten(id);
     }
@@ -53,10 +53,10 @@ final class SnapshotFacts {
     }
 
     /**
-     * A start finds it.
+     * Checks the snapshot that a start finds.
      *
-     * @param id which; null if there is none, or none that is whole
-     * @param isAtFault whether the disk was damaged, or could not be read: then the newest one may be lost
+     * @param id the snapshot, or null if there is no intact one
+     * @param isAtFault whether the disk was corrupted or unreadable, in which case the newest snapshot may be lost
      */
     void found(SnapshotStore.@Nullable Id id, boolean isAtFault) {
         if (id != null) {
@@ -70,7 +70,7 @@ final class SnapshotFacts {
         upTo = slot;
     }
 
-    /** Bytes of a snapshot are read. */
+    /** Checks that bytes read from a snapshot are the bytes that were written. */
     void read(SnapshotStore.Id id, long offset, Bytes bytes) {
         Bytes content = written.getOrDefault(id, Bytes.EMPTY);
         check(
@@ -80,22 +80,22 @@ final class SnapshotFacts {
                         + " that are not what was written");
     }
 
-    /** The state machine's own store cannot lose this slot any more; or it is lost, and holds no more than this. */
+    /** Records the slot up to which the state machine's own store is durable. It decreases if the store is lost. */
     void isStored(long slot) {
         storedUpTo = slot;
     }
 
-    /** {@return the last slot for which the newest one stands that is durable, or the store; 0 if there is neither} */
+    /** {@return the last slot covered by a durable snapshot or the store, or 0 if there is neither} */
     long upTo() {
         return Math.max(upTo, storedUpTo);
     }
 
-    /** {@return whether one was durable, on trial at least, that goes as far as this slot} */
+    /** {@return whether a snapshot that covers this slot has been durable, verified or not} */
     boolean reaches(long slot) {
         return slot <= Math.max(upTo, triedUpTo);
     }
 
-    /** {@return whether one that is durable stands for this slot, or the store} */
+    /** {@return whether a durable snapshot or the store covers this slot} */
     boolean covers(long slot) {
         return slot <= upTo();
     }

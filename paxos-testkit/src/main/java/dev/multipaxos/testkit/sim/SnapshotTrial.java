@@ -14,9 +14,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What happens to a snapshot in its life: it is captured between two slots, is written while the state machine goes on, and is
- * restored, in a fresh state machine or in one that has seen more. A state machine that was restored must then do as the one
- * that was captured did.
+ * Tests the life cycle of a snapshot: it is captured between two slots, written while the state machine continues, and
+ * restored into a fresh state machine or one that has advanced further. The restored machine must then behave like the
+ * original.
  */
 final class SnapshotTrial<C, R extends @Nullable Object> {
 
@@ -24,14 +24,14 @@ final class SnapshotTrial<C, R extends @Nullable Object> {
     private static final int COMMANDS_MAX = 16;
     private static final int COPIES = 5;
 
-    /** Where something happened: the context itself serves others afterwards. */
+    /** An immutable copy of a context, because the original is reused. */
     record Place(long slot, Instant logTime, int version, long session) implements Context {
         Place(Context at) {
             this(at.slot(), at.logTime(), at.version(), at.session());
         }
     }
 
-    /** What has happened to the captured state machine since. */
+    /** An input that the original state machine received after the capture. */
     private sealed interface Happened {
         Context at();
     }
@@ -42,7 +42,7 @@ final class SnapshotTrial<C, R extends @Nullable Object> {
 
     private record Ended(Context at, long ended) implements Happened {}
 
-    /** What a state machine has gone through that must do as the original did; for people. */
+    /** Describes, for failure messages, how a machine that must match the original reached its state. */
     private record Tried(String check, String how, String hint) {
         static Tried snapshot(String how) {
             return new Tried("snapshot: of ", how, "");
@@ -60,13 +60,13 @@ final class SnapshotTrial<C, R extends @Nullable Object> {
     private final Supplier<String> who;
     private final long slot; // after which it was captured
     private final boolean intoUsed;
-    private final int commands; // that are executed before it is restored
-    private final Bytes early; // written at once
-    private final Context at; // where the last command was
+    private final int commands; // the number to execute before the restore
+    private final Bytes early; // written immediately after the capture
+    private final Context at; // the context of the last command
     private final OptionalLong digest;
     private final Snapshot late;
-    private final StateMachine<C, R> restored; // goes on beside the original
-    private final Tried tried; // how it came to its state
+    private final StateMachine<C, R> restored; // runs alongside the original
+    private final Tried tried; // how it reached its state
     private final List<Happened> happened = new ArrayList<>();
 
     SnapshotTrial(
@@ -98,7 +98,7 @@ final class SnapshotTrial<C, R extends @Nullable Object> {
         return slot;
     }
 
-    /** {@return the state machine that has gone on beside the original} */
+    /** {@return the state machine that has run alongside the original} */
     StateMachine<C, R> copy() {
         return restored;
     }
@@ -125,17 +125,17 @@ final class SnapshotTrial<C, R extends @Nullable Object> {
         return machine;
     }
 
-    /** The original has executed a command. */
+    /** Replays a command of the original on the copy. */
     void applied(Context at, Bytes command, Bytes answer) {
         happened(new Applied(new Place(at), command, answer));
     }
 
-    /** A timer of the original has fired. */
+    /** Replays a timer of the original on the copy. */
     void timer(Context at) {
         happened(new Fired(new Place(at)));
     }
 
-    /** The original was told that a session has ended. */
+    /** Replays a session end of the original on the copy. */
     void sessionEnded(Context at, long session) {
         happened(new Ended(new Place(at), session));
     }
@@ -145,7 +145,7 @@ final class SnapshotTrial<C, R extends @Nullable Object> {
         mustDoTheSame(restored, next, tried);
     }
 
-    /** The original wants to be woken then, after a slot. */
+    /** Checks after a slot that the copy's next timer equals the original's. */
     void mustWaitFor(@Nullable Instant next) {
         Instant found = workload.nextTimer(restored, who);
         workload.check(
@@ -189,7 +189,10 @@ final class SnapshotTrial<C, R extends @Nullable Object> {
         return "slot " + command.at.slot() + ", " + workload.command(command.command);
     }
 
-    /** Sees whether some that were restored from the same bytes agree: if not, the snapshot is not to blame. */
+    /**
+     * Checks that several machines restored from the same bytes agree. If they do not, the state machine is
+     * nondeterministic and the snapshot is not at fault.
+     */
     private void checkDeterminism() {
         List<StateMachine<C, R>> copies = new ArrayList<>();
         for (int i = 0; i < COPIES; i++) {
@@ -214,10 +217,11 @@ final class SnapshotTrial<C, R extends @Nullable Object> {
     }
 
     /**
-     * Writes what was captured then, restores it, and has it catch up.
+     * Writes the captured snapshot, restores it and replays the later inputs.
      *
-     * @param original what was captured, which has gone on; null if it must be left alone, its store being the node's
-     * @return a state machine to go on with in its place
+     * @param original the captured machine, which has since advanced; null if it uses the node's store and must not be
+     *     modified
+     * @return the state machine that replaces the original
      */
     StateMachine<C, R> finish(@Nullable StateMachine<C, R> original) {
         Bytes written = workload.write(late, who);
@@ -241,7 +245,7 @@ final class SnapshotTrial<C, R extends @Nullable Object> {
         return next;
     }
 
-    /** The process of the copy ends in the middle of the last slot. What its store does not hold is executed again. */
+    /** Crashes the copy in the middle of the last slot, and replays the inputs that its store does not hold. */
     private void mustGoOn(Detached<C, R> stored) {
         long held = stored.endWithinSlot();
         Tried again = Tried.store(held);

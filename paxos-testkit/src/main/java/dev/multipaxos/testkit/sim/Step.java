@@ -11,12 +11,12 @@ sealed interface Step {
     /** {@return when, in microseconds of the simulated clock} */
     long micros();
 
-    /** {@return one line for people} */
+    /** {@return a human-readable line} */
     String line();
 
-    /** What a message goes through. */
+    /** A step in the delivery of a message. */
     sealed interface OfMessage extends Step {
-        /** {@return the same number for a message where it leaves and where it arrives} */
+        /** {@return the number that links the sending of a message to its arrival} */
         long flight();
 
         int from();
@@ -26,7 +26,7 @@ sealed interface Step {
         Message message();
     }
 
-    /** A message leaves. */
+    /** A message is sent. */
     record Sent(long event, long micros, long flight, int from, int to, Message message) implements OfMessage {
         @Override
         public String line() {
@@ -34,7 +34,7 @@ sealed interface Step {
         }
     }
 
-    /** A message arrives; for the second time if {@code again}. */
+    /** A message arrives. {@code again} marks a duplicate. */
     record Arrived(long event, long micros, long flight, int from, int to, Message message, boolean again)
             implements OfMessage {
         @Override
@@ -43,7 +43,7 @@ sealed interface Step {
         }
     }
 
-    /** A message is lost, when it leaves or when it would arrive. */
+    /** A message is lost, either on sending or on arrival. */
     record Lost(long event, long micros, long flight, int from, int to, Message message, String why)
             implements OfMessage {
         @Override
@@ -52,7 +52,7 @@ sealed interface Step {
         }
     }
 
-    /** What a node did, or what was done to it. */
+    /** The kind of an event at a node. */
     enum Kind {
         START("▲"),
         CRASH("✕"),
@@ -78,7 +78,7 @@ sealed interface Step {
         }
     }
 
-    /** Something at one node. */
+    /** An event at one node. */
     record AtNode(long event, long micros, int node, Kind kind, String what) implements Step {
         @Override
         public String line() {
@@ -86,7 +86,7 @@ sealed interface Step {
         }
     }
 
-    /** Something that happens to the world. */
+    /** An event in the environment. */
     record World(long event, long micros, String what) implements Step {
         @Override
         public String line() {

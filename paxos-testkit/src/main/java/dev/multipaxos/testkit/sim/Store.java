@@ -5,18 +5,18 @@ import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The store of one node's state machine, over all its lives. A process that ends leaves the files as they are; a power
- * loss may leave them as they were at any moment since the last slot became durable.
+ * The store of one node's state machine, across all its incarnations. A process exit leaves the files unchanged. A
+ * power loss may revert them to any point since the last slot became durable.
  */
 final class Store {
 
     private final Places places;
     private final StoreFacts facts = new StoreFacts();
-    private @Nullable Path files; // of the life that is under way, or of the last; null: there are none yet
-    private @Nullable Path earlier; // the same, as they were a while ago
-    private long earlierDurable; // what the state machine could not lose then
-    private @Nullable Path left; // by the life that has ended; its state machine may still have files open
-    private boolean hasEnded; // the life: whatever is still done to its files is lost
+    private @Nullable Path files; // of the current or last incarnation; null if there are none yet
+    private @Nullable Path earlier; // an earlier copy of the files
+    private long earlierDurable; // the durable slot at the time of that copy
+    private @Nullable Path left; // the files of the ended incarnation, which its state machine may still have open
+    private boolean hasEnded; // whether the incarnation has ended, so further changes to its files are lost
 
     Store(Places places) {
         this.places = places;
@@ -26,7 +26,7 @@ final class Store {
         return facts;
     }
 
-    /** {@return where the next life begins} */
+    /** {@return the location for the next incarnation} */
     Place next(int node, int life) {
         hasEnded = false;
         return new Place(node, life, () -> {
@@ -36,7 +36,7 @@ final class Store {
         });
     }
 
-    /** A moment has come to which a power loss may bring the files back. */
+    /** Saves the current files as a state to which a power loss may revert. */
     void remember() {
         if (files != null) {
             places.delete(earlier);
@@ -45,7 +45,7 @@ final class Store {
         }
     }
 
-    /** The process ends, at this moment: what its state machine still does to the files is lost. */
+    /** Ends the process. Any later changes that its state machine makes to the files are lost. */
     void end(boolean powerLost, SplittableRandom random) {
         if (hasEnded || files == null) {
             return;
@@ -54,25 +54,25 @@ final class Store {
         left = files;
         boolean isOlder = powerLost && earlier != null && earlierDurable >= facts.durable() && random.nextBoolean();
         files = isOlder ? earlier : places.copy(files);
-        if (powerLost) { // what is there now is all there is
+        if (powerLost) { // no older state can reappear after this
             places.delete(isOlder ? null : earlier);
             earlier = null;
         }
     }
 
-    /** The state machine of the life that ended has let go of its files. */
+    /** Deletes the files of the ended incarnation after its state machine has released them. */
     void isLeft() {
         places.delete(left);
         left = null;
     }
 
-    /** Between two lives all is lost. */
+    /** Simulates the loss of the whole store between two incarnations. */
     void lose() {
         delete();
         facts.loses();
     }
 
-    /** Nobody needs it any more. */
+    /** Deletes all files. */
     void delete() {
         places.delete(files);
         places.delete(earlier);

@@ -12,12 +12,12 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What one node's state machine must have in its store, over all its lives: the library's entries behind each slot that
- * a crash may take it back to.
+ * Tracks what one node's state machine must have in its store, across all incarnations: the library's entries as of
+ * each slot to which a crash may revert it.
  */
 final class StoreFacts {
 
-    /** What a slot has changed of the entries, or a snapshot, which replaces them all. */
+    /** A slot's changes to the entries, or a snapshot, which replaces them all. */
     private record Change(boolean replacesAll, List<Entry> entries) {
         void applyTo(Map<Bytes, Bytes> held) {
             if (replacesAll) {
@@ -34,13 +34,13 @@ final class StoreFacts {
         }
     }
 
-    private final Map<Bytes, Bytes> held = new HashMap<>(); // behind the slot that cannot be lost
-    private final TreeMap<Long, Change> changes = new TreeMap<>(); // by slot, behind that
-    private long durable; // the last slot that the state machine has said it cannot lose
-    private boolean saysLost; // of a new store
-    private boolean isLost; // and has to say so
+    private final Map<Bytes, Bytes> held = new HashMap<>(); // as of the durable slot
+    private final TreeMap<Long, Change> changes = new TreeMap<>(); // by slot, after the durable slot
+    private long durable; // the last slot that the state machine has reported as durable
+    private boolean saysLost; // whether open returned LOST for a new store
+    private boolean isLost; // if so, the next open must return LOST
 
-    /** {@return the last slot that the state machine has said it cannot lose} */
+    /** {@return the last slot that the state machine has reported as durable} */
     long durable() {
         return durable;
     }
@@ -49,22 +49,20 @@ final class StoreFacts {
         return changes.isEmpty() ? durable : changes.lastKey();
     }
 
-    /** A slot is about to be stored. */
+    /** Records a slot that is about to be stored. */
     void executes(long slot, List<Entry> changed) {
         changes.put(slot, new Change(false, List.copyOf(changed)));
     }
 
-    /** A snapshot is about to take the place of everything. */
+    /** Records a snapshot that is about to replace the whole store. */
     void installs(long slot, List<Entry> all) {
         changes.put(slot, new Change(true, List.copyOf(all)));
     }
 
-    /**
-     * The state machine says that a crash takes it back no further than to a slot. {@return what is wrong with that}
-     */
+    /** Records the slot that the state machine reports as durable. Returns the violation, or null if there is none. */
     @Nullable
     String saysDurable(long slot) {
-        if (slot <= durable) { // less than it could say, as it may when it was just opened
+        if (slot <= durable) { // it may under-report, for example just after opening
             return null;
         } else if (slot > executed()) {
             return "`durableSlot` says " + slot + ", but the last slot that it was given is " + executed();
@@ -76,7 +74,7 @@ final class StoreFacts {
         return null;
     }
 
-    /** The store is opened in the next life. {@return what is wrong with what it says; null if nothing is} */
+    /** Checks a store that the next incarnation opened. Returns the violation, or null if there is none. */
     @Nullable
     String opens(long says, List<Entry> found) {
         long slot = says == DurableStateMachine.LOST ? 0 : says;
@@ -129,12 +127,14 @@ final class StoreFacts {
         }
     }
 
-    /** {@return whether the state machine says of a new store that it may be lost, so that it can be} */
+    /**
+     * {@return whether the state machine reports a new store as lost, which allows the simulation to delete the store}
+     */
     boolean mayBeLost() {
         return saysLost;
     }
 
-    /** Everything is gone. */
+    /** Records the loss of the whole store. */
     void loses() {
         held.clear();
         changes.clear();

@@ -2,7 +2,10 @@ package dev.multipaxos.testkit.sim;
 
 import dev.multipaxos.PaxosException.StorageRefused.Reason;
 
-/** A process that comes under a node's id, and has not that node's memory. It must be told so, stop, and never have voted. */
+/**
+ * An impostor: a process that uses a node's id without that node's current storage. It must be refused, must stop, and
+ * must never vote.
+ */
 enum Stranger {
     /** The node itself, whose disk was wiped. */
     WIPED(Reason.LOST_MEMORY, Situation.WIPED_NODE_REFUSED),
@@ -21,17 +24,17 @@ enum Stranger {
         this.refused = refused;
     }
 
-    /** {@return what it must stop with} */
+    /** {@return the reason with which it must stop} */
     Reason reason() {
         return reason;
     }
 
-    /** {@return what is reached when it does} */
+    /** {@return the situation that is reached when it stops} */
     Situation refused() {
         return refused;
     }
 
-    /** {@return whether its storage is another one, which may never vote; else it is an older one} */
+    /** {@return whether it has a different storage, which may never vote, instead of an older copy} */
     boolean isEmpty() {
         return reason == Reason.LOST_MEMORY;
     }

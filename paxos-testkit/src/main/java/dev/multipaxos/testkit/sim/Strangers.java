@@ -16,20 +16,21 @@ import java.util.SplittableRandom;
 import java.util.function.Consumer;
 
 /**
- * Puts a {@link Stranger} in a node's place, or beside it, and sees that nobody takes it for the node. Whoever is replaced is lost
- * for good; so this counts as damage, of which there is never so much that the others hold no quorum.
+ * Starts a {@link Stranger} in place of a node or alongside it, and checks that no peer mistakes it for the node. A
+ * replaced node is lost permanently, so this counts as corruption, which is limited so that the other nodes still form
+ * a quorum.
  *
- * <p>What was seen of a storage others remember in part only when they restart. So a copy is used when it is so old that what they have on
- * their disks is enough; one that comes back to life often enough, or meets somebody whose own disk has lost what it knew, may be let
- * in: then an operator stops it before it says anything.
+ * <p>After a restart, peers remember only part of what they saw of a storage. A copy is therefore used only when it is
+ * so old that the peers' durable state suffices to detect it. A copy that restarts often enough, or that meets a peer
+ * whose disk has lost that state, may be admitted. The simulated operator then stops it before it sends anything.
  */
 final class Strangers {
 
-    private static final int LIVES_BEHIND = 2; // a copy's next life is below what others know
+    private static final int LIVES_BEHIND = 2; // keeps a copy's next boot count below the one that peers know
     private static final int STARTS_MAX = 400;
     private static final int LOOKS_MAX = 50;
 
-    /** What was on a node's disk in one of its lives. */
+    /** A copy of a node's disk from one of its incarnations. */
     private record Copy(SimulatedDisk disk, long life) {}
 
     /** A copy that was taken in {@code life}, and meets peers in {@code firstContact} with this restart token. */
@@ -48,7 +49,7 @@ final class Strangers {
         this.witness = witness;
     }
 
-    // ---- they come ----
+    // ---- starting impostors ----
 
     void wipe(SimulatedNode node) {
         if (mayStrike(node) && !node.losesStore()) {
@@ -68,7 +69,7 @@ final class Strangers {
         }
     }
 
-    /** Only where the others are enough, and when the cluster is founded, which takes more of them. */
+    /** Allows an impostor only if enough other nodes remain, and only after bootstrap, which needs more of them. */
     private boolean mayStrike(SimulatedNode node) {
         long others = simulation.nodes().stream()
                 .filter(other -> other != node && other.isSpoiled())
@@ -83,21 +84,22 @@ final class Strangers {
     }
 
     /**
-     * Who was not there from the start on is nobody before the log says with which storage it takes part: another may
-     * come in its place.
+     * A node that is not an initial member has no fixed identity until the log names its storage. Until then another
+     * process may take its place.
      */
     private boolean isNamed(SimulatedNode node, Register register) {
         return swarm.isFounder(node.id()) || register.members().storage(node.id()) != 0;
     }
 
-    /** {@return whether all others have a life of a node on their disks that is no earlier than this} */
+    /** {@return whether all other nodes have durably recorded at least this boot count for the node} */
     private boolean othersKnow(SimulatedNode node, long life) {
         return simulation.nodes().stream()
                 .allMatch(other -> other == node || other.facts().knownLife(node.id()) >= life);
     }
 
     /**
-     * Of a store that the state machine has of its own there is no old copy, and none of the disk is any good without.
+     * Skips nodes whose state machine has its own store: the store has no old copy, and a disk copy is useless without
+     * one.
      */
     private void withOldCopy(SimulatedNode node, SplittableRandom random, Consumer<SimulatedDisk> use) {
         if (mayStrike(node) && !node.hasStore()) {
@@ -106,7 +108,7 @@ final class Strangers {
         }
     }
 
-    /** Lets a node live on until its copy is old enough. */
+    /** Restarts a node repeatedly until its copy is old enough. */
     private void age(SimulatedNode node, SplittableRandom random, int looks, Consumer<SimulatedDisk> use) {
         Copy copy = copies.get(node.id());
         if (copy == null || simulation.isCalm() || node.isSpoiled() || looks == 0) {
@@ -166,12 +168,12 @@ final class Strangers {
         simulation.restartLater(twin);
     }
 
-    // ---- they are met ----
+    // ---- contact with peers ----
 
     /**
-     * Two have let each other in.
+     * Checks two nodes that have admitted each other.
      *
-     * @return whether one of them is a stranger that must not go on; it does not
+     * @return whether one of them is an impostor that had to be stopped
      */
     boolean haveMet(SimulatedNode one, SimulatedNode other) {
         boolean oneLeft = isLetIn(one, other);
@@ -189,11 +191,11 @@ final class Strangers {
                 () -> "identity: node " + by.id() + " lets in node " + node.id() + ", " + stranger + " in life "
                         + node.bootCount() + ", and knows " + by.facts().pinned(node.id()));
         if (stranger == Stranger.WIPED) {
-            return false; // it may be met by who has not met the node; it never votes
+            return false; // a peer that never met the node may admit it, but it never votes
         }
         node.leave();
         if (stranger.isTwin()) {
-            simulation.node(node.id()).leave(); // which may be taken for the copy from now on
+            simulation.node(node.id()).leave(); // peers may now mistake the original for the copy
         }
         return true;
     }
@@ -211,13 +213,13 @@ final class Strangers {
                     && known.bootCount() < copy.firstContact
                     && known.restartToken() != copy.token;
         }
-        // Who has never met the node may pin the wiped disk, and meet it again.
+        // A peer that never met the node may pin the wiped disk and later meet it again.
         return stranger.isEmpty() ? known.storageId() != node.storageId() : node.bootCount() < known.bootCount();
     }
 
-    // ---- the end ----
+    // ---- healing ----
 
-    /** Starts those that were not refused yet, if any of these must. */
+    /** Starts the impostors that were not refused yet, if any of the given nodes must refuse them. */
     void comeAgain(List<SimulatedNode> back) {
         for (SimulatedNode node : all()) {
             if (node.stranger() != null) {

@@ -9,7 +9,7 @@ final class Svg {
 
     private final StringBuilder shapes = new StringBuilder();
 
-    /** Decimal places as in English, whatever the locale. */
+    /** Appends a line, with a decimal point in every locale. */
     private Svg add(String format, Object... arguments) {
         shapes.append(String.format(Locale.ROOT, format, arguments)).append('\n');
         return this;
@@ -19,7 +19,7 @@ final class Svg {
         return add("<line class=\"%s\" x1=\"%.1f\" y1=\"%.1f\" x2=\"%.1f\" y2=\"%.1f\"/>", kind, x1, y1, x2, y2);
     }
 
-    /** A line with a head at its second end, and what it is when it is pointed at. */
+    /** Draws an arrow that points at its second end, with {@code title} as its tooltip. */
     Svg arrow(String kind, double x1, double y1, double x2, double y2, String title) {
         double angle = Math.atan2(y2 - y1, x2 - x1);
         add("<g class=\"%s\"><title>%s</title>", kind, escape(title));
@@ -51,9 +51,9 @@ final class Svg {
     }
 
     /**
-     * Some words.
+     * Draws text.
      *
-     * @param anchor start, middle or end: which part of them is at x
+     * @param anchor start, middle or end: the part of the text that is at x
      */
     Svg text(String kind, String anchor, double x, double y, String words) {
         return add(
@@ -67,7 +67,7 @@ final class Svg {
         return this;
     }
 
-    /** What XML takes for itself, and what it does not allow at all. */
+    /** Escapes XML's special characters and replaces those that XML forbids. */
     static String escape(String words) {
         return words.replace("&", "&amp;")
                 .replace("<", "&lt;")
@@ -76,7 +76,7 @@ final class Svg {
                 .replaceAll("[\\x00-\\x08\\x0b\\x0c\\x0e-\\x1f\\ufffe\\uffff]", "?");
     }
 
-    /** {@return the whole document, with a background of its own, so that the page behind it may be dark} */
+    /** {@return the complete document, with its own background so that it is readable on a dark page} */
     String document(double width, double height, String style) {
         return String.format(Locale.ROOT, """
                 <svg xmlns="http://www.w3.org/2000/svg" viewBox="%1$d %1$d %2$.0f %3$.0f" width="%2$.0f" height="%3$.0f">

@@ -21,29 +21,29 @@ import java.util.SplittableRandom;
 import java.util.stream.IntStream;
 
 /**
- * What one seed drew: a cluster, mostly with tiny limits, and the few things that go wrong in it. Times are in microseconds of
- * the simulated clock; a tick is a millisecond.
+ * The random choices of one seed: a cluster, usually with tiny limits, and a few fault types. Times are in microseconds
+ * of the simulated clock, and a tick is one millisecond.
  *
- * @param quorums how many elect, how many choose
- * @param parameters the protocol's numbers
- * @param segmentBytes the size of a journal's segment
- * @param limits the bounds of a node
- * @param theme what it is about
- * @param retention when a node takes a snapshot and what it keeps; the rate is of a clock that runs fast
- * @param scrubMicros the time between two rounds of the scrubber; 0: it never looks
- * @param snapshotPaddingBytes by how much a snapshot is longer than the workload makes it
+ * @param quorums the sizes of the phase-1 and phase-2 quorums
+ * @param parameters the protocol parameters
+ * @param segmentBytes the size of a journal segment
+ * @param limits the limits of a node
+ * @param theme the scenario that the run focuses on
+ * @param retention the snapshot and retention policy; the transfer rate refers to an accelerated clock
+ * @param scrubMicros the time between two scrubber rounds, or 0 to disable the scrubber
+ * @param snapshotPaddingBytes the padding added to a snapshot
  * @param sessions the rules of the session table
- * @param remoteClients how many clients are no members
- * @param paddingBytesMax by how much a command may be longer than the workload makes it
+ * @param remoteClients the number of clients that are not members
+ * @param paddingBytesMax the maximum padding added to a command
  * @param proposalMicros the mean time between two commands
- * @param delayMicros the longest time that a message takes when nothing is wrong
- * @param chaosMicros the mean time between two of those faults that happen at a moment
- * @param probability of those faults that happen to a single message
- * @param faults what goes wrong
- * @param without what was drawn and does not go wrong; it draws what it would draw all the same
- * @param unbounded whether any disk may be damaged; then nothing is asked for but safety
- * @param forcesOnLoop whether the loops force the journals themselves
- * @param newcomers how many nodes may come
+ * @param delayMicros the maximum message delay without faults
+ * @param chaosMicros the mean time between two point-in-time faults
+ * @param probability the probability of each per-message fault
+ * @param faults the enabled faults
+ * @param without the faults that were chosen but are suppressed; they still consume the same random numbers
+ * @param unbounded whether any disk may be corrupted, in which case only safety is checked
+ * @param forcesOnLoop whether the event loops fsync the journals themselves
+ * @param newcomers the number of nodes that may join
  */
 record Swarm(
         Quorums quorums,
@@ -69,15 +69,15 @@ record Swarm(
 
     static final int TICK_MICROS = 1_000;
 
-    /** No seed is recorded above it that finds a planted bug. */
+    /** The upper bound of the seeds that are recorded as finding a planted bug. */
     private static final long RECORDED_MAX = 1_000_000;
 
     private static final int PAGE_BYTES = 4_096;
-    private static final int OVERHEAD_BYTES = 64; // of a command beside what the workload makes
+    private static final int OVERHEAD_BYTES = 64; // per command, in addition to the workload's bytes
     private static final int FRAME_OVERHEAD_BYTES = 256;
-    private static final int VOTERS_SPARE_TWO = 3; // of more than so many, two may be left out
+    private static final int VOTERS_SPARE_TWO = 3; // a larger cluster can spare two voters
     private static final int FRAME_BYTES_MAX = 1 << 20;
-    /** Whoever loses a disk in these is not replaced, and the others are counted. */
+    /** Faults that need a fixed membership: a node that loses its disk is not replaced, and the rest are counted. */
     private static final Set<Fault> WITH_THE_SAME_MEMBERS = EnumSet.of(
             Fault.UPGRADES,
             Fault.ROT,
@@ -111,7 +111,7 @@ record Swarm(
                 1 + random.nextInt(roomy ? 10_000 : 200),
                 random.nextInt(roomy ? 10_000 : 300));
         List<Fault> left = new ArrayList<>(config.faults());
-        left.remove(Fault.LATE_GRANTS); // drawn where there are leases
+        left.remove(Fault.LATE_GRANTS); // chosen only in runs with leases
         left.remove(Fault.UPGRADES);
         left.remove(Fault.HAND_OVER);
         left.remove(Fault.NEW_MEMBERS);
@@ -126,15 +126,15 @@ record Swarm(
                 && random.nextInt(theme.duelsEvery()) == 0
                 && config.faults().contains(Fault.LEADER_CUT_OFF)
                 && config.faults().containsAll(WITH_DUELS);
-        if (duels) { // leaders that are cut off again and again leave different votes for the same slots behind
+        if (duels) { // repeatedly isolating leaders leaves conflicting votes for the same slots
             drawn.add(Fault.LEADER_CUT_OFF);
             drawn.add(random.nextBoolean() ? Fault.LOSS : WITH_DUELS.get(random.nextInt(WITH_DUELS.size())));
         }
         if (size > VOTERS_SPARE_TWO && random.nextInt(8) == 0 && config.faults().contains(Fault.LATE_VOTER)) {
-            drawn.add(Fault.LATE_VOTER); // rarely drawn where it could do something
+            drawn.add(Fault.LATE_VOTER); // otherwise rarely chosen where it has an effect
         }
         drawn.addAll(theme.faults(random, config.faults()));
-        double leaseElections = duels ? 0 : leaseElections(seed); // who has a lease is not deposed again and again
+        double leaseElections = duels ? 0 : leaseElections(seed); // a lease would prevent the repeated leader changes
         if (leaseElections > 0) {
             drawn.addAll(leaseFaults(seed, config.faults()));
         }
@@ -152,7 +152,7 @@ record Swarm(
             drawn.add(Fault.WITNESS);
         }
         if (size > 2 && hasZones(seed) && config.faults().contains(Fault.ZONES)) {
-            drawn.remove(Fault.LATE_VOTER); // who comes late may be half of a zone
+            drawn.remove(Fault.LATE_VOTER); // the late voter may be half of a zone
             drawn.add(Fault.ZONES);
         }
         if (hasForeignState(seed)) {
@@ -187,7 +187,8 @@ record Swarm(
                 quorums,
                 withLeases(parameters, leaseElections, happening.contains(Fault.DRIFT))
                         .withElectionGrowthMax(electionGrowthMax(seed)),
-                PAGE_BYTES * (pages + largestBytes / 250), // a start looks at every segment: not one for each command
+                // a start scans every segment, so avoid one segment per command
+                PAGE_BYTES * (pages + largestBytes / 250),
                 limits(
                         random,
                         alpha,
@@ -213,8 +214,8 @@ record Swarm(
     }
 
     /**
-     * Mostly so few that sessions go for it, though each client may have one answer. Drawn apart, so that the rest of what a seed
-     * draws stays what it was.
+     * {@return the limit on cached results} It is usually low enough to evict sessions, but allows one result per
+     * client. It uses a separate generator, so the seed's other choices stay unchanged.
      */
     private static long answerBytesMax(long seed, int clients) {
         SplittableRandom random = new SplittableRandom(~seed);
@@ -222,23 +223,23 @@ record Swarm(
         return random.nextInt(4) == 0 ? 1 << 20 : clients * 160L + most;
     }
 
-    /** Drawn apart, too. */
+    /** Uses a separate generator. */
     private static boolean forcesOnLoop(long seed) {
         return new SplittableRandom(Long.reverse(seed)).nextInt(4) == 0;
     }
 
-    /** Drawn apart, too. Mostly elections may follow each other as quickly as they like: they are what shows most. */
+    /** Uses a separate generator. Most runs have no election backoff, because rapid elections expose the most bugs. */
     private static int electionGrowthMax(long seed) {
         SplittableRandom random = new SplittableRandom(Long.rotateLeft(seed, 40));
         return random.nextInt(4) == 0 ? 1 + random.nextInt(8) : 1;
     }
 
-    /** Drawn apart, too. */
+    /** Uses a separate generator. */
     private static boolean hasUpgrades(long seed) {
         return new SplittableRandom(Long.rotateLeft(seed, 52)).nextInt(8) == 0;
     }
 
-    /** Drawn apart, too, and not for the seeds that are known to find planted bugs: these are below. */
+    /** Uses a separate generator, and is off up to {@link #RECORDED_MAX} so that the recorded seeds still work. */
     private static boolean hasHandOvers(long seed) {
         return (seed < 0 || seed > RECORDED_MAX) && new SplittableRandom(Long.rotateLeft(seed, 36)).nextInt(4) == 0;
     }
@@ -263,7 +264,10 @@ record Swarm(
         return (seed < 0 || seed > RECORDED_MAX) && new SplittableRandom(Long.rotateLeft(seed, 17)).nextInt(8) == 0;
     }
 
-    /** {@return after how much log time members compare their copies; 0: never. Drawn as {@link #hasHandOvers}} */
+    /**
+     * {@return the interval, in log time, at which members compare their states, or 0 for never} Chosen like {@link
+     * #hasHandOvers}.
+     */
     long intervalMillis() {
         return intervalMillis(parameters.jitterSeed());
     }
@@ -273,7 +277,10 @@ record Swarm(
         return (seed < 0 || seed > RECORDED_MAX) && random.nextInt(4) == 0 ? 1 + random.nextInt(200) : 0;
     }
 
-    /** {@return in which zone a node is; empty if there are none. The first three are apart, so that anybody may be missed} */
+    /**
+     * {@return the node's zone, or an empty string if there are no zones} The first three nodes are in different zones,
+     * so any one node may fail.
+     */
     String zone(int node) {
         if (!drew(Fault.ZONES)) {
             return "";
@@ -282,7 +289,7 @@ record Swarm(
         return "zone-" + (node <= 3 ? node : 1 + random.nextInt(4));
     }
 
-    /** {@return how many decide at first: of the founders, or of their zones} */
+    /** {@return the initial quorums, counted in members or in zones} */
     private Quorums deciding() {
         int size = quorums.voters();
         if (!drew(Fault.ZONES)) {
@@ -300,40 +307,40 @@ record Swarm(
         return drew(Fault.WITNESS) && node == quorums.voters();
     }
 
-    /** {@return whether a node is there from the start on} */
+    /** {@return whether a node is an initial member} */
     boolean isFounder(int node) {
         return node <= quorums.voters();
     }
 
-    /** {@return how many nodes there may ever be; the founders are the first} */
+    /** {@return the maximum number of nodes; the initial members have the lowest ids} */
     int nodes() {
         return quorums.voters() + newcomers;
     }
 
-    /** {@return how long it takes at most until everybody has got a snapshot from one node, parts of it more than once} */
+    /** {@return the maximum time for all nodes to receive a snapshot from one node, including retransmissions} */
     long transferMicros() {
         long bytes = 4L * nodes() * (snapshotPaddingBytes + PAGE_BYTES);
         return bytes * 1_000_000 / (retention.transferBytesPerSecond() * theme.transferHaste());
     }
 
-    /** {@return whether a node comes back with the next version when it is started the so-manieth time} */
+    /** {@return whether a node starts this incarnation with the next application version} */
     boolean isUpgraded(int node, int life) {
         long drawn = Long.rotateLeft(parameters.jitterSeed(), 52) ^ (long) node << 32 ^ life;
         return has(Fault.UPGRADES) && new SplittableRandom(drawn).nextInt(3) == 0;
     }
 
-    /** {@return what a node can read that was upgraded so often} */
+    /** {@return the feature levels that a node supports after this many upgrades} */
     Levels levels(int version, int upgrades) {
         return new Levels(
                 Levels.KNOWN, version, upgrades == 0 ? 0 : limits(upgrades).valueBytes(), 0);
     }
 
-    /** {@return the limits with which a node comes back whose limits were raised so often} */
+    /** {@return a node's limits after this many upgrades} */
     Limits limits(int upgrades) {
         return limits.withValueBytes(limits.valueBytes() + upgrades);
     }
 
-    /** Drawn apart, too: how long the leases are, in election times; 0: there are none. */
+    /** {@return the lease duration in election timeouts, or 0 for no leases} Uses a separate generator. */
     private static double leaseElections(long seed) {
         SplittableRandom random = new SplittableRandom(Long.rotateLeft(seed, 24));
         if (random.nextInt(3) != 0) {
@@ -342,7 +349,7 @@ record Swarm(
         return random.nextInt(3) == 0 ? 1 : 0.7 + 3 * random.nextDouble();
     }
 
-    /** What shows whether leases are kept. */
+    /** {@return the faults that test whether leases are honored} */
     private static Set<Fault> leaseFaults(long seed, List<Fault> drawable) {
         Set<Fault> faults = EnumSet.noneOf(Fault.class);
         SplittableRandom random = new SplittableRandom(~Long.rotateLeft(seed, 24));
@@ -353,8 +360,8 @@ record Swarm(
     }
 
     /**
-     * Longer than an election, which {@code Timing} does not allow, they alone keep others from being elected. Clocks may drift apart by
-     * as much as {@link #clockRate} lets them.
+     * Adds leases. A lease may be longer than the election timeout, which {@code Timing} does not allow, so that the
+     * lease alone prevents other elections. The safety margin covers the clock drift of {@link #clockRate}.
      */
     private static Parameters withLeases(Parameters parameters, double elections, boolean drift) {
         long nanos = (long) (elections * parameters.electionTicks() * TICK_MICROS * 1_000);
@@ -363,7 +370,8 @@ record Swarm(
 
     private static Limits limits(
             SplittableRandom random, int alpha, int chunkBytes, int batchBytesMax, int valueBytesMax) {
-        // As the node's own rule has it: the frames of clients, and those of members at least, must hold the largest.
+        // As the node's own validation requires, client frames, and at least the members' frames, must fit the largest
+        // value.
         int largestFrame = chunkBytes + Math.max(batchBytesMax, valueBytesMax) + FRAME_OVERHEAD_BYTES;
         boolean tight = random.nextInt(4) == 0;
         return Limits.defaults()
@@ -377,7 +385,7 @@ record Swarm(
                         + (tight ? 14 * largestFrame + random.nextInt(20_000) + random.nextInt(20_000) : 7 << 20));
     }
 
-    /** {@return who founds the cluster} */
+    /** {@return the initial membership} */
     Membership membership() {
         List<Member> members = new ArrayList<>();
         for (int id = 1; id <= quorums.voters(); id++) {
@@ -387,7 +395,7 @@ record Swarm(
                 .withQuorums(deciding().phase1(), deciding().phase2());
     }
 
-    /** {@return the times of a node; its protocol runs with the ticks of {@link #parameters}} */
+    /** {@return a node's timing settings; the protocol itself uses the ticks of {@link #parameters}} */
     Timing timing() {
         Duration tick = Duration.ofNanos(TICK_MICROS * 1_000L);
         return Timing.defaults()
@@ -398,13 +406,13 @@ record Swarm(
                 .withLease(Duration.ofNanos(parameters.leaseNanos()));
     }
 
-    /** {@return whether some reads need no leader, or may be of a certain age; drawn as {@link #hasHandOvers}} */
+    /** {@return whether some reads are leaderless or have bounded staleness} Chosen like {@link #hasHandOvers}. */
     boolean readsAnywhere() {
         long seed = parameters.jitterSeed();
         return (seed < 0 || seed > RECORDED_MAX) && new SplittableRandom(Long.rotateLeft(seed, 29)).nextInt(4) == 0;
     }
 
-    /** {@return how fresh a query must be; never less than linearizable} */
+    /** {@return the consistency for a query, which is never weaker than linearizable} */
     Consistency consistency(long call) {
         if (call % 3 == 0 && readsAnywhere()) {
             return Consistency.QUORUM;
@@ -412,7 +420,7 @@ record Swarm(
         return parameters.leaseNanos() > 0 && call % 4 != 0 ? Consistency.LEASE : Consistency.LINEARIZABLE;
     }
 
-    /** {@return the rate of a clock, of which {@link #withLeases} takes account} */
+    /** {@return a random clock rate within the drift that {@link #withLeases} allows for} */
     double clockRate(SplittableRandom random) {
         return has(Fault.DRIFT) ? 0.7 + 0.6 * random.nextDouble() : 0.99 + 0.02 * random.nextDouble();
     }
@@ -421,7 +429,7 @@ record Swarm(
         return faults.contains(fault);
     }
 
-    /** {@return whether a fault happens, or would but for the configuration} */
+    /** {@return whether the seed chose a fault, even if the configuration suppresses it} */
     boolean drew(Fault fault) {
         return faults.contains(fault) || without.contains(fault);
     }
@@ -434,13 +442,13 @@ record Swarm(
                         .toList());
     }
 
-    /** {@return how many nodes must be there so that every quorum can be had} */
+    /** {@return the number of running nodes that guarantees every quorum} */
     int needed() {
         if (!drew(Fault.ZONES)) {
             return Math.max(quorums.phase1(), quorums.phase2());
         }
         Configuration founders = configuration();
-        int missing = 0; // the most that do not do
+        int missing = 0; // the size of the largest set that lacks a quorum
         for (long some = 0; some < 1L << founders.size(); some++) {
             if (!founders.isPhase1Quorum(some) || !founders.isPhase2Quorum(some)) {
                 missing = Math.max(missing, Long.bitCount(some));

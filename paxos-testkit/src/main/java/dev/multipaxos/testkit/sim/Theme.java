@@ -6,19 +6,19 @@ import java.util.List;
 import java.util.Set;
 import java.util.SplittableRandom;
 
-/** What some seeds are about: it takes several things at once, which are hardly ever drawn together. */
+/** A scenario that some seeds focus on. Each needs a combination of conditions that is rarely chosen by chance. */
 enum Theme {
-    /** Nothing in particular. */
+    /** No particular scenario. */
     NONE(List.of(), List.of()),
-    /** Who was away finds the log gone, and a snapshot takes long to come, from whoever is still there. */
+    /** A returning node finds the log trimmed and needs a slow snapshot transfer from a node that is still running. */
     TRANSFERS(
             List.of(Fault.KILL, Fault.POWER_LOSS, Fault.PAUSE, Fault.PARTITION, Fault.LEADER_CUT_OFF),
             List.of(Fault.LOSS, Fault.CLOG, Fault.ONE_WAY_CUT, Fault.READ_ERROR)),
-    /** Disks are damaged, and soon have to show it. */
+    /** Disks are corrupted, and the corruption is exposed soon. */
     DAMAGE(
             List.of(Fault.ROT, Fault.LOST_WRITE, Fault.MISDIRECTED_WRITE),
             List.of(Fault.POWER_LOSS, Fault.PARTITION, Fault.LEADER_CUT_OFF)),
-    /** Somebody comes under a node's id. */
+    /** An impostor uses a node's id. */
     STRANGERS(List.of(Fault.WIPED_DISK, Fault.OLD_DISK, Fault.TWIN), List.of(Fault.KILL, Fault.PARTITION));
 
     private static final int DRAWS = 8;
@@ -34,13 +34,13 @@ enum Theme {
         this.second = second;
     }
 
-    /** Draws one: three in four where so many nodes may be missing that it can be about something. */
+    /** Chooses a theme. Three in four seeds get one if the cluster can tolerate a missing node. */
     static Theme draw(SplittableRandom random, boolean mayMiss) {
         int drawn = random.nextInt(DRAWS);
         return mayMiss && drawn < 2 * (values().length - 1) ? values()[1 + drawn / 2] : NONE;
     }
 
-    /** {@return what goes wrong in it, as far as that may be drawn} */
+    /** {@return the theme's faults, restricted to those that the configuration allows} */
     Set<Fault> faults(SplittableRandom random, List<Fault> drawable) {
         Set<Fault> faults = EnumSet.noneOf(Fault.class);
         for (List<Fault> some : List.of(first, second)) {
@@ -52,19 +52,20 @@ enum Theme {
         return faults;
     }
 
-    /** {@return whether nobody keeps much of the log, in memory or on the disk} */
+    /** {@return whether nodes keep little of the log, in memory or on disk} */
     boolean isScarce() {
         return this == TRANSFERS || this == DAMAGE;
     }
 
-    /** {@return how often leaders are cut off again and again: in one seed of so many} */
+    /** {@return n, where one in n seeds isolates leaders repeatedly} */
     int duelsEvery() {
         return this == TRANSFERS ? 2 : 4;
     }
 
     /**
-     * Snapshots are taken several times in a run, now and then only when an operator asks, and little is kept behind them; now and
-     * then all of it, so that what is damaged goes only if somebody sees to it.
+     * Chooses the retention policy. Usually a run takes several snapshots and keeps little of the log that they cover.
+     * Occasionally snapshots are taken only on an operator's request. Occasionally the whole log is kept, so corruption
+     * disappears only through an explicit repair.
      */
     Retention retention(SplittableRandom random) {
         if (isScarce()) {
@@ -84,12 +85,15 @@ enum Theme {
                 .withUnprovedBytes(16 * (snapshotEveryBytes + keepBytes)); // the default is for real disks
     }
 
-    /** {@return by how much a snapshot is longer than the workload makes it} */
+    /** {@return the padding added to a snapshot} */
     int snapshotPaddingBytes(SplittableRandom random) {
         return random.nextInt(this == TRANSFERS || random.nextInt(4) == 0 ? 30_000 : 2_000);
     }
 
-    /** {@return how much faster than a node's clock that runs by which snapshots are carried: elections take milliseconds here} */
+    /**
+     * {@return the speed-up of the snapshot transfer clock relative to a node's clock} It is needed because elections
+     * take only milliseconds here.
+     */
     int transferHaste() {
         return this == TRANSFERS ? 500 : 50;
     }

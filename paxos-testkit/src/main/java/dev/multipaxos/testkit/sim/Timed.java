@@ -4,29 +4,29 @@ import java.time.Instant;
 import java.util.function.LongPredicate;
 
 /**
- * A command or query, with what the state machine was told when it was executed. For {@link
+ * A command or query together with the context in which the state machine executed it. Used by {@link
  * Workload#timedSpecification}.
  *
  * @param command the command or query
- * @param slot as {@code StateMachine.Context.slot}
- * @param logTime as {@code StateMachine.Context.logTime}
- * @param session as {@code StateMachine.Context.session}
- * @param ended tells whether the state machines had been told of the end of a session before
- * @param <C> commands
+ * @param slot the value of {@code StateMachine.Context.slot}
+ * @param logTime the value of {@code StateMachine.Context.logTime}
+ * @param session the value of {@code StateMachine.Context.session}
+ * @param ended tests whether the state machines had already been notified of a session's end
+ * @param <C> the command type
  */
 public record Timed<C>(C command, long slot, Instant logTime, long session, LongPredicate ended) {
 
     /**
-     * Tells whether somebody had gone by then.
+     * Checks whether a session had ended when this command was executed.
      *
-     * @param other a session, of an earlier command for instance
-     * @return whether it had ended
+     * @param other a session, for example that of an earlier command
+     * @return whether the session had ended
      */
     public boolean hasEnded(long other) {
         return ended.test(other);
     }
 
-    /** {@return what was asked for, and when} */
+    /** {@return the command with its log time and session} */
     @Override
     public String toString() {
         return command + " at " + logTime + (session == 0 ? "" : " in session " + session);

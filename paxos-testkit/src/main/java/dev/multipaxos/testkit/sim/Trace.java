@@ -6,16 +6,16 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.function.Consumer;
 
-/** The last steps of a run, and how the nodes were before the first of them. Not thread-safe. */
+/** The last steps of a run, and the nodes' states before the first of them. Not thread-safe. */
 final class Trace {
 
-    /** What a node was doing. */
+    /** The state of a node. */
     enum Standing {
         DOWN,
         UP,
         LEADING;
 
-        /** {@return what the node does after such a step} */
+        /** {@return the state after a step of this kind} */
         Standing after(Step.Kind kind) {
             return switch (kind) {
                 case CRASH, STOP -> DOWN;
@@ -28,7 +28,7 @@ final class Trace {
     }
 
     private final int stepsMax;
-    private final Consumer<Step> listener; // sees all of them
+    private final Consumer<Step> listener; // receives every step
     private final ArrayDeque<Step> steps = new ArrayDeque<>();
     private final Standing[] before;
 
@@ -62,13 +62,7 @@ final class Trace {
         return List.copyOf(steps);
     }
 
-    /**
-     * How a node was before a step.
-     *
-     * @param node which node
-     * @param first the number, in {@link #steps}, of the step
-     * @return what it was doing
-     */
+    /** {@return a node's state before the step with index {@code first} in {@link #steps}} */
     Standing standing(int node, int first) {
         Standing standing = before[node - 1];
         int at = 0;

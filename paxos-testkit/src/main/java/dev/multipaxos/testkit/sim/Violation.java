@@ -5,8 +5,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Something was false that must never be, or a healed cluster did not go on. The message is one line: how to come here again,
- * the event at which it was seen, and what was seen.
+ * Thrown when a safety invariant is violated or a healed cluster makes no progress. The one-line message states how to
+ * reproduce the run, the event at which the violation was detected, and the violation.
  */
 public final class Violation extends RuntimeException {
     private static final long serialVersionUID = 1;
@@ -17,14 +17,14 @@ public final class Violation extends RuntimeException {
     private final transient Scene scene;
 
     /**
-     * What the run was like when it was seen.
+     * The state of the run when the violation was detected.
      *
-     * @param drew what the seed drew, for people
-     * @param nodes how many nodes
-     * @param faults what went wrong
-     * @param strikes how many times chaos had struck
-     * @param asked how many commands and reads clients had asked for
-     * @param trace the last steps; null if it was not traced
+     * @param drew a description of the seed's random choices
+     * @param nodes the number of nodes
+     * @param faults the enabled faults
+     * @param strikes the number of point-in-time faults injected so far
+     * @param asked the number of commands and reads that clients had submitted
+     * @param trace the last steps, or null if the run was not traced
      */
     record Scene(
             String drew,
@@ -42,12 +42,12 @@ public final class Violation extends RuntimeException {
         this.scene = scene;
     }
 
-    /** {@return what leads here again} */
+    /** {@return the inputs that reproduce the violation} */
     public Reproduction reproduction() {
         return reproduction;
     }
 
-    /** {@return the seed that leads here again} */
+    /** {@return the seed that reproduces the violation} */
     public long seed() {
         return reproduction.seed();
     }
@@ -57,20 +57,20 @@ public final class Violation extends RuntimeException {
         return event;
     }
 
-    /** {@return what was seen} */
+    /** {@return the description of the violation} */
     public String what() {
         return what;
     }
 
     /**
-     * Names the check, so that two violations can be told to be of one kind.
+     * Identifies the failed check, so that violations of the same kind can be recognized.
      *
-     * @return how its message begins, the numbers in it left out
+     * @return the start of the description, without its numbers
      */
     public String check() {
         int colon = what.indexOf(':');
         String head = colon < 0 ? what : what.substring(0, colon);
-        boolean exception = head.indexOf('.') > 0; // the name of its class, which says less than its message
+        boolean exception = head.indexOf('.') > 0; // a class name, which is less specific than the message
         return (exception ? what.split("[0-9]", 2)[0] : head).replaceAll("[0-9]+", "#");
     }
 

@@ -31,14 +31,15 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sees the whole cluster at once, and says so when something is false that must never be. It is told what reached the disks,
- * what was said, proposed and executed, and looks at nothing else. It counts for itself: what the nodes count with may be wrong.
+ * The simulation's invariant checker, which sees the whole cluster at once. It uses only what is reported to it:
+ * durable records, messages, proposals and executions. It counts quorums itself, because the nodes' own counting may be
+ * wrong.
  */
 final class Witness {
 
     private static final int PLACE_BITS = 20; // for the index of a command in its slot
 
-    /** What one ballot proposed in one slot, and who has it on its disk as a vote: a bit for each node. */
+    /** The value that one ballot proposed in one slot, and a bit for each node that has durably voted for it. */
     private static final class Proposal {
         final Ballot ballot;
         final Value value;
@@ -50,18 +51,18 @@ final class Witness {
         }
     }
 
-    /** The ballot that a node used last, and how it asked for promises. */
+    /** The last ballot that a node used, with its incarnation and the first slot of its prepare. */
     private record Used(Ballot ballot, int life, long fromSlot) {}
 
-    /** How far a node as leader has said that everything is chosen. */
+    /** The highest chosen prefix that a node has announced as leader. */
     private record Watermark(Ballot ballot, long upTo) {}
 
-    /** The heartbeats by which a leader asks whether it may read. */
+    /** A round of heartbeats with which a leader confirms reads. */
     private static final class Round {
         private final Ballot ballot;
         private final long number;
         private final long noted; // the chosen prefix of its leader when it began
-        private long followers; // a bit for each that acknowledged it, or a later one
+        private long followers; // a bit for each follower that acknowledged this round or a later one
 
         Round(Ballot ballot, long number, long noted) {
             this.ballot = ballot;
@@ -70,7 +71,7 @@ final class Witness {
         }
     }
 
-    /** More than are ever under way at a time. */
+    /** More rounds than are ever in flight at the same time. */
     private static final int ROUNDS_KEPT = 32;
 
     /** What is known of one slot. */
@@ -82,7 +83,7 @@ final class Witness {
 
         long hash; // of everything executed up to here
 
-        /** Who has a vote on its disk at a ballot strictly between these. */
+        /** {@return the nodes that have a durable vote at a ballot strictly between these two} */
         long votesBetween(Ballot low, Ballot high) {
             long voters = 0;
             for (Proposal proposal : proposals) {
@@ -105,15 +106,16 @@ final class Witness {
     private final int alpha;
     private final TreeMap<Long, Register> registers = new TreeMap<>(); // by the slot that changed it
     private final Map<Integer, DurableFacts> disks = new HashMap<>(); // by node
-    private final Map<Integer, Long> executedBy = new HashMap<>(); // by node, in any of its lives
+    private final Map<Integer, Long> executedBy = new HashMap<>(); // by node, across its incarnations
     private final Map<Integer, Used> used = new HashMap<>(); // by node
     private final Map<Integer, Watermark> watermarks = new HashMap<>(); // by node
-    private final Map<Integer, Deque<Round>> rounds = new HashMap<>(); // by node: the last ones that it opened
+    private final Map<Integer, Deque<Round>> rounds = new HashMap<>(); // the latest rounds, by leader
     private final List<Slot> slots = new ArrayList<>(); // from slot 1 on
-    private final Map<Long, Bytes> commands = new HashMap<>(); // what clients asked for, by the call's id
+    private final Map<Long, Bytes> commands = new HashMap<>(); // submitted commands, by call id
     private final Map<Long, Long> places = new HashMap<>(); // where commands were executed, by the call's id
-    private final Map<Long, Long> reads = new HashMap<>(); // what was executed somewhere when a read was asked for
-    private long executed; // the longest prefix that anybody executed
+    // by call id: the executed prefix when the read was submitted
+    private final Map<Long, Long> reads = new HashMap<>();
+    private long executed; // the longest prefix that any node has executed
     private final Load<?, ?> load;
     private final SessionRulebook sessions;
     private final WitnessedLevels levels;
@@ -138,20 +140,23 @@ final class Witness {
         return levels;
     }
 
-    /** {@return what the log says of the members, as far as anybody has executed it} */
+    /** {@return the membership according to the longest executed prefix} */
     Register members() {
         return registers.lastEntry().getValue();
     }
 
-    /** Who decides about a slot that is at most α behind one that somebody has executed. */
+    /** {@return the configuration for a slot that is at most α after an executed one} */
     private Configuration deciding(long slot) {
         return registers.lowerEntry(slot).getValue().at(slot, alpha);
     }
 
-    /** {@return how many of these nodes, a bit for each id, are in a configuration; or in how many of its zones most members are} */
+    /**
+     * {@return how many of these nodes (one bit per id) are in the configuration} With zones, it is the number of zones
+     * in which they form a majority.
+     */
     private static int count(long nodes, Configuration members) {
         if (members.hasZones()) {
-            Map<String, Integer> most = new HashMap<>(); // by zone: those who are there, less the others
+            Map<String, Integer> most = new HashMap<>(); // by zone: present minus absent members
             for (Voter member : members.voters()) {
                 most.merge(member.zone(), (nodes >>> member.node() & 1) == 0 ? -1 : 1, Integer::sum);
             }
@@ -173,7 +178,7 @@ final class Witness {
 
     // ---- clients ----
 
-    /** A client asks for a command; every command has its own id. */
+    /** Records a submitted command. Every command has a unique id. */
     void asked(long id, Bytes command) {
         commands.put(id, command);
     }
@@ -182,7 +187,7 @@ final class Witness {
         reads.put(id, executed);
     }
 
-    /** A linearizable read of a member runs; it may not run before what was there when it was asked for. */
+    /** Checks that a linearizable read sees every slot that was executed before the read was submitted. */
     void read(int node, long id, long slot) {
         long before = reads.getOrDefault(id, 0L);
         check(
@@ -192,7 +197,7 @@ final class Witness {
         load.read(id, slot);
     }
 
-    /** A state machine executes a command: everywhere in one place, and never in another. */
+    /** Checks that a command is executed at the same log position on all nodes, and at no other. */
     void executed(int node, long id, long slot, int index) {
         long place = slot << PLACE_BITS | index;
         Long first = places.putIfAbsent(id, place);
@@ -225,7 +230,10 @@ final class Witness {
 
     // ---- disks ----
 
-    /** A record reached a disk. Promises on it only rise; the votes on all of them name one value for each ballot. */
+    /**
+     * Checks a record that became durable. A disk's promises only increase, and all votes for one slot and ballot have
+     * the same value.
+     */
     void durable(DurableFacts facts, Record record) {
         disks.put(facts.node(), facts);
         if (record instanceof Record.Promised promise) {
@@ -261,8 +269,8 @@ final class Witness {
     }
 
     /**
-     * What phase 1 allows: there is a phase-1 quorum that promised this ballot and of which, below it, nobody voted for the
-     * slot, or the highest vote was for this value.
+     * Checks the phase-1 rule: some phase-1 quorum has promised this ballot, and either none of its members voted in
+     * this slot at a lower ballot, or the highest such vote was for this value.
      */
     private void checkAllowed(long number, Slot slot, Proposal fresh) {
         long promised = 0;
@@ -287,7 +295,7 @@ final class Witness {
 
     // ---- messages ----
 
-    /** What a node says must be true of its disk when it says it. */
+    /** Checks that a message is consistent with its sender's disk at the time of sending. */
     void said(DurableFacts facts, Message message) {
         if (message instanceof Message.Accept accept) {
             checkUse(facts, accept.ballot(), 0);
@@ -350,7 +358,7 @@ final class Witness {
         }
     }
 
-    /** Whoever acknowledges a round follows the leader since all earlier ones began. */
+    /** Records an acknowledgement, which also counts for all earlier rounds of the same ballot. */
     private void follows(int node, Message.HeartbeatAck ack) {
         for (Round round : roundsOf(ack.ballot().node())) {
             if (round.ballot.equals(ack.ballot()) && round.number <= ack.readRound()) {
@@ -360,8 +368,8 @@ final class Witness {
     }
 
     /**
-     * A leader takes a round of reads for confirmed: a phase-2 quorum, itself included, has followed it since it noted
-     * the slot that the reads are to see.
+     * Checks a read round that a leader treats as confirmed: a phase-2 quorum, including the leader, must have
+     * acknowledged it after the leader noted the read index.
      */
     void confirmed(int node, Ballot ballot, long noted) {
         Configuration members = deciding(noted + 1);
@@ -376,12 +384,15 @@ final class Witness {
                         + ", but no phase-2 quorum followed it in a round since it knew that");
     }
 
-    /** {@return whether a value was proposed in a slot by anybody, as far as was said} */
+    /** {@return whether any node is known to have proposed this value in the slot} */
     boolean isProposed(long number, Value value) {
         return slot(number).proposals.stream().anyMatch(proposal -> proposal.value.equals(value));
     }
 
-    /** A node's ballots rise; it never comes back to one, in this life or another, and asks for one promise with each. */
+    /**
+     * Checks that a node's ballots increase, that it never reuses one, even after a restart, and that it sends only one
+     * distinct prepare per ballot.
+     */
     private void checkUse(DurableFacts facts, Ballot ballot, long fromSlot) {
         Used last = used.get(facts.node());
         boolean same = last != null && last.ballot.equals(ballot);
@@ -395,12 +406,12 @@ final class Witness {
                         + fromSlot + " on in life " + facts.lives() + ", after " + last);
         if (last == null
                 || !same
-                || (last.fromSlot == 0 && fromSlot != 0)) { // who led alone asks only when others are to come
+                || (last.fromSlot == 0 && fromSlot != 0)) { // a sole leader prepares only when members are added
             used.put(facts.node(), new Used(ballot, facts.lives(), fromSlot));
         }
     }
 
-    /** A leader's watermark is over no slot in which it proposed another value than the chosen one. */
+    /** Checks that a leader's watermark covers no slot in which it proposed a value other than the chosen one. */
     private void checkWatermark(int node, Ballot ballot, long upTo) {
         Watermark last = watermarks.get(node);
         long from = last != null && last.ballot.equals(ballot) ? last.upTo : 0;
@@ -432,8 +443,8 @@ final class Witness {
     }
 
     /**
-     * A vote below the promised ballot is told, with its ballot, or its slot is said to be chosen. What is told as a vote is
-     * one.
+     * Checks that a promise reports every vote below the promised ballot with its ballot, or marks the slot as chosen,
+     * and that every reported vote exists.
      */
     private static void checkTellsEveryVote(DurableFacts facts, Message.Promise promise) {
         int next = 0;
@@ -452,14 +463,15 @@ final class Witness {
             Ballot toldAt = told == null ? Ballot.ZERO : told.ballot();
             long untrue = slot;
             check(
-                    !vote.isBelow(promise.ballot()) || toldAt.equals(vote), // a later vote says nothing of this promise
+                    // a later vote is irrelevant to this promise
+                    !vote.isBelow(promise.ballot()) || toldAt.equals(vote),
                     () -> "a promise tells every vote: node " + facts.node() + " promises " + promise.ballot()
                             + " and tells of slot " + untrue + " a vote at " + toldAt + ", its disk has one at "
                             + vote);
         }
     }
 
-    /** A slot of which the sender has lost what it held is told as such, with a bound on what it may have voted. */
+    /** {@return whether the promise reports the slot as lost, with a ballot bound that covers the vote} */
     private static boolean isUnknown(Message.Promise promise, long slot, Ballot vote) {
         return promise.unknown().stream()
                 .anyMatch(lost -> lost.first() <= slot
@@ -469,7 +481,7 @@ final class Witness {
 
     // ---- snapshots ----
 
-    /** A snapshot is whole and about to become durable at a node, which took it or had it from another. */
+    /** Checks a complete snapshot, taken locally or received from a peer, that is about to become durable. */
     void snapshot(int node, SnapshotStore.Id id, Bytes content) {
         String who = "node " + node + " makes durable";
         try (InputStream in = new ByteArrayInputStream(content.toArray())) {
@@ -494,13 +506,13 @@ final class Witness {
         }
     }
 
-    /** A node's state machine is what a snapshot says. */
+    /** Checks the state that a node restored from a snapshot. */
     void restored(int node, long number, long hash) {
         executedBy.merge(node, number, Math::max);
         checkHash("node " + node + " restores a snapshot", number, hash);
     }
 
-    /** {@return what had come out up to a slot that somebody has executed} */
+    /** {@return the hash of all results up to an executed slot} */
     long hash(long number) {
         return number == 0 ? 0 : slot(number).hash;
     }
@@ -515,8 +527,8 @@ final class Witness {
     // ---- execution ----
 
     /**
-     * A node with a ballot of its own (or zero) knows a slot to be chosen. If it proposed there with that ballot and nobody
-     * knew of the choice before, it has counted: votes at that ballot, and at no other.
+     * Checks a node that considers a slot chosen, given its own ballot (or zero). If it proposed in that slot at that
+     * ballot and no node knew of the choice before, it must have counted a quorum of votes at exactly that ballot.
      */
     void counted(int node, long number, Ballot ballot) {
         Proposal own = number > executed ? slot(number).at(ballot) : null;
@@ -528,7 +540,7 @@ final class Witness {
                         + ballot + ", but no phase-2 quorum has voted at it");
     }
 
-    /** A node knows this value to be chosen, and it is the slot's turn. */
+    /** Checks a value that a node considers chosen and is about to execute. */
     void chosen(int node, long slot, Value value) {
         if (slot > executed) {
             checkValid(value);
@@ -548,7 +560,7 @@ final class Witness {
         }
     }
 
-    /** A node votes where it has executed, or is about to: for nothing else. */
+    /** Checks that in a slot that it has executed, or is about to, a node votes only for the chosen value. */
     void votesForChoice(int node, Record.Accepted vote) {
         Value chosen = slot(vote.slot()).executed;
         check(
@@ -572,7 +584,7 @@ final class Witness {
                         + ", but no phase-2 quorum has it on its disks");
     }
 
-    /** A node executed a slot; whoever does so comes to the same state. */
+    /** Checks that all nodes reach the same state after executing a slot. */
     void executed(int node, long number, long hash) {
         executedBy.merge(node, number, Math::max);
         Slot slot = slot(number);

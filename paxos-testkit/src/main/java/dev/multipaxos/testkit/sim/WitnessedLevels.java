@@ -11,28 +11,31 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Which versions of the application the nodes run, what the log says that all of them can read, and what each makes of that. */
+/**
+ * Checks feature levels: the versions that the nodes run, the levels that the log records as supported by all members,
+ * and how each node applies them.
+ */
 final class WitnessedLevels {
 
     private final int nodes;
     private final Observer observer;
     private final Map<Integer, Levels> own =
-            new HashMap<>(); // what the nodes can read, or could in their last life; it never falls
-    private final List<Levels> behind = new ArrayList<>(); // behind each slot, from slot 0 on
+            new HashMap<>(); // What each node supports, or did in its last incarnation. It never decreases.
+    private final List<Levels> behind = new ArrayList<>(); // the levels after each slot, from slot 0
 
-    /** Begins with what it takes to read how the cluster was founded. */
+    /** Starts with the levels that are needed to read the bootstrap configuration. */
     WitnessedLevels(int nodes, Levels founded, Observer observer) {
         this.nodes = nodes;
         this.observer = observer;
         behind.add(founded);
     }
 
-    /** A node starts, and can read this. */
+    /** Records the levels that a starting node supports. */
     void starts(int node, Levels levels) {
         own.put(node, levels);
     }
 
-    /** Somebody proposes a value that was not proposed before. What it says that all can read, all must be able to read. */
+    /** Checks a newly proposed value. If it raises the levels, all nodes must support the new levels. */
     void proposed(Value value) {
         Levels raised = value instanceof Value.Batch batch ? Levels.raisedBy(batch.commands()) : null;
         if (raised != null) {
@@ -52,7 +55,7 @@ final class WitnessedLevels {
         return value instanceof Value.Batch batch ? Levels.raisedBy(batch.commands()) : null;
     }
 
-    /** The next slot is known to be chosen. */
+    /** Records the next chosen slot. */
     void chosen(long slot, Value value) {
         Levels before = behind.get((int) slot - 1);
         Levels raised = raisedBy(value);
@@ -62,7 +65,7 @@ final class WitnessedLevels {
         }
     }
 
-    /** A node runs a command, and its state machine is told the version that every member runs. */
+    /** Checks the cluster version that a state machine is given when it runs a command. */
     void runs(int node, long slot, int version) {
         int due = behind.get((int) slot).version();
         check(
@@ -76,13 +79,13 @@ final class WitnessedLevels {
     }
 
     /**
-     * {@return whether state machines are told of timers and ended sessions in a slot: the log has said so before it}
+     * {@return whether timers and session-end events are enabled in a slot, which an earlier slot must have recorded}
      */
     boolean hadEvents(long slot) {
         return behind.get((int) slot - 1).covers(Levels.EVENTS);
     }
 
-    /** A snapshot of a slot says what all can read behind it. */
+    /** Checks that a snapshot records the levels in effect after its slot. */
     void mustBe(String who, SnapshotPart.Header header) {
         Levels due = behind.get((int) header.slot());
         check(header.levels().equals(due), () -> "snapshots: " + who + " " + header + "; due are the levels " + due);

@@ -9,7 +9,10 @@ import java.util.function.Consumer;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
-/** Shows the witness every snapshot before it becomes durable, and sees that what is read of one is what was written. */
+/**
+ * Passes every snapshot to the {@link Witness} before it becomes durable, and checks that reads return the bytes that
+ * were written.
+ */
 final class WitnessedSnapshots implements SnapshotStore {
 
     private final SnapshotStore store;
@@ -67,7 +70,7 @@ final class WitnessedSnapshots implements SnapshotStore {
                 checksum.update(bytes.toByteBuffer());
                 Id expected = new Id(group, slot, bytes.length(), (int) checksum.getValue());
                 witness.snapshot(facts.node(), expected, bytes);
-                facts.snapshots().commits(expected, bytes); // first: what fails may be there all the same
+                facts.snapshots().commits(expected, bytes); // first, because a failed commit may still take effect
                 Id id = writer.commit();
                 durable.accept(id);
                 return id;
@@ -91,7 +94,7 @@ final class WitnessedSnapshots implements SnapshotStore {
 
     @Override
     public void settle(Id id) throws StorageException {
-        facts.snapshots().settles(id); // first: what fails may have been done all the same
+        facts.snapshots().settles(id); // first, because a failed call may still take effect
         store.settle(id);
         facts.snapshots().isDurable(id);
     }

@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
-/** Tells the witness what the real storage has forced, what it lets go of, and what it finds again. */
+/** Reports to the {@link Witness} which records the real storage syncs, trims and replays. */
 final class WitnessedStorage extends PassingStorage {
     private static final int INSTALLED = RecordCodec.kind(new Record.Installed(1));
 
@@ -26,14 +26,14 @@ final class WitnessedStorage extends PassingStorage {
     private boolean replayed;
 
     /**
-     * Witnesses a storage.
+     * Wraps a storage.
      *
-     * @param storage the real one
-     * @param facts what must be on its disk
-     * @param witness is told what is
-     * @param damageHeard is told where the scrubber finds something
-     * @param isAtFault whether the disk was damaged, or could not be read in this life
-     * @param takesTwoThreads whether the loop may write the journal, too
+     * @param storage the real storage
+     * @param facts the expected contents of its disk
+     * @param witness receives the durable records
+     * @param damageHeard receives the location of each corruption that the scrubber finds
+     * @param isAtFault whether the disk was corrupted, or a read failed in this incarnation
+     * @param takesTwoThreads whether the event loop may also write the journal
      */
     WitnessedStorage(
             DurableStorage storage,
@@ -75,7 +75,7 @@ final class WitnessedStorage extends PassingStorage {
         });
         replayed = true;
         facts.recovered(found);
-        witnessForced(); // whatever is visited is durable
+        witnessForced(); // all replayed records are durable
     }
 
     @Override
@@ -96,7 +96,7 @@ final class WitnessedStorage extends PassingStorage {
             facts.saysInstalled(installed.slot());
         }
         facts.append(new JournalMatch.Appended(
-                kind, slotFrom, slotTo, Bytes.wrap(bytes))); // first: what fails may be there all the same
+                kind, slotFrom, slotTo, Bytes.wrap(bytes))); // first, because a failed append may still take effect
         super.append(group, kind, slotFrom, slotTo, promisedRound, promisedNode, head, body);
     }
 
@@ -117,7 +117,7 @@ final class WitnessedStorage extends PassingStorage {
         facts.trims(upTo, restatedFrom); // first, as above
         super.trim(group, upTo, restatedFrom, keepBytes);
         facts.trimmed(upTo);
-        witnessForced(); // who trims makes all durable before
+        witnessForced(); // a trim syncs all earlier records first
     }
 
     @Override

@@ -7,95 +7,103 @@ import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a simulated cluster replicates, and what its clients ask for. Everything random comes from the generator that is handed
- * in: the same seed must lead to the same commands.
+ * Defines the state machine that a simulated cluster replicates and the requests of its clients. All randomness must
+ * come from the supplied generator, so that the same seed produces the same commands.
  *
- * <p>The state machine is held to its contract, and a {@link Violation} says what is wrong in its words: every node, in every
- * life, answers a command alike; one that was restored from a snapshot goes on as the one that was captured, though the snapshot
- * was written later; {@link StateMachine#query} changes nothing; nothing throws; the codecs understand
- * themselves. All methods are called on the thread of the simulation.
+ * <p>The simulation checks the state machine's contract and reports a breach as a {@link Violation}:
  *
- * @param <C> commands, and queries
- * @param <R> their answers
+ * <ul>
+ *   <li>every node returns the same result for a command, in every incarnation;
+ *   <li>a machine restored from a snapshot behaves like the captured one, even if the snapshot was written later;
+ *   <li>{@link StateMachine#query} changes nothing;
+ *   <li>no method throws;
+ *   <li>the codecs decode their own output.
+ * </ul>
+ *
+ * <p>All methods are called on the simulation's thread.
+ *
+ * @param <C> the type of commands and queries
+ * @param <R> the result type
  */
 public interface Workload<C, R extends @Nullable Object> {
 
-    /** {@return a fresh state machine: for each life of each node, and to restore snapshots in} */
+    /** {@return a fresh state machine, used for each incarnation of each node and for restoring snapshots} */
     StateMachine<C, R> stateMachine();
 
     /**
-     * Makes a state machine that may have a store of its own. If it is a {@link dev.multipaxos.DurableStateMachine},
-     * the node runs it as one: the process ends and the power fails, also in the middle of a slot or of an
-     * {@code install}; and now and then the whole store is lost, if {@code open} says {@code LOST} of a new one. If it
-     * is {@link AutoCloseable}, it is closed when its life is over.
+     * Creates a state machine that may have its own store. If it is a {@link dev.multipaxos.DurableStateMachine}, the
+     * node runs it as one. The simulation then kills the process and cuts the power, even in the middle of a slot or an
+     * {@code install}. It occasionally deletes the whole store if {@code open} returns {@code LOST} for a new store. An
+     * {@link AutoCloseable} machine is closed when its incarnation ends.
      *
-     * @param place whose it is, and where it keeps what must outlive the node
-     * @return the state machine; that of {@link #stateMachine()}, as is the default, if it needs no place. Whoever
-     *     implements this one is never asked for the other
+     * @param place the owning node, and the directory for state that must survive a restart
+     * @return the state machine; by default the result of {@link #stateMachine()}. If this method is overridden, the
+     *     other is never called
      */
     default StateMachine<C, R> stateMachine(Place place) {
         return stateMachine();
     }
 
-    /** {@return how commands, and queries, become bytes} */
+    /** {@return the codec for commands and queries} */
     Codec<C> commands();
 
-    /** {@return how answers become bytes} */
+    /** {@return the codec for results} */
     Codec<R> answers();
 
     /**
-     * A client wants something.
+     * Generates a client's next command.
      *
-     * @param random decides what
+     * @param random the source of all random choices
      * @return the command
      */
     C command(SplittableRandom random);
 
     /**
-     * A client wants to know something.
+     * Generates a client's next query.
      *
-     * @param random decides what
-     * @return the query, for {@link StateMachine#query}; null, as is the default, if there is nothing to ask
+     * @param random the source of all random choices
+     * @return the query for {@link StateMachine#query}, or null (the default) if there is none
      */
     default @Nullable C query(SplittableRandom random) {
         return null;
     }
 
     /**
-     * Says what one copy, used by one client at a time, would answer; the clients' whole history is checked against it. Of a
-     * query it must leave the state as it is.
+     * Returns the sequential specification: the results that a single copy would give to one client at a time. The
+     * clients' complete history is checked against it. A query must leave its state unchanged.
      *
-     * @return the specification; null, as is the default, if the answers are not to be checked
+     * @return the specification, or null (the default) to skip this check
      */
     default @Nullable Specification<?, C, R> specification() {
         return null;
     }
 
     /**
-     * As {@link #specification}, for answers that depend on the time of the log, or on whose command it is: a lock that
-     * ends, for instance. Timers need not be specified, as each step knows what time it is. The history is checked in
-     * the order of the log.
+     * Returns a specification like {@link #specification} for results that depend on log time or on the command's
+     * session, such as a lock that expires. Timers need not be specified, because each step knows the time. The history
+     * is checked in log order.
      *
-     * @return the specification; null, as is the default, if there is none
+     * @return the specification, or null (the default) if there is none
      */
     default @Nullable Specification<?, Timed<C>, R> timedSpecification() {
         return null;
     }
 
     /**
-     * Says whether equal states have equal snapshots, byte for byte. Then the whole state is compared, and not only the answers:
-     * between nodes, before and after a query, and of a state machine and one that was restored from its snapshot. A map that is
-     * written in the order of its keys is canonical, one in the order of hashes is not.
+     * Returns whether equal states produce byte-identical snapshots. If so, the simulation compares the whole state in
+     * addition to the results: between nodes, before and after a query, and between a state machine and one restored
+     * from its snapshot. A map written in key order is canonical, while one written in hash order is not.
      *
-     * <p>Snapshots are then taken very often, after every slot if they are small: keep the simulated state at some kilobytes.
+     * <p>Snapshots are then taken very often, after every slot if they are small, so keep the simulated state to a few
+     * kilobytes.
      *
-     * @return false, as is the default, if only answers can be compared
+     * @return whether snapshots are canonical; false by default, in which case only results are compared
      */
     default boolean snapshotsAreCanonical() {
         return false;
     }
 
-    /** {@return the size of the largest command, encoded, in bytes; 1,024 unless it is said} */
+    /** {@return the maximum size of an encoded command in bytes; 1,024 by default} */
     default int commandBytesMax() {
         return 1_024;
     }

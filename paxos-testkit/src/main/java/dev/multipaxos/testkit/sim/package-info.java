@@ -1,4 +1,4 @@
-/** Whole clusters in one thread, from one seed: {@link dev.multipaxos.testkit.sim.Simulation}. */
+/** Deterministic simulation of whole clusters in one thread: {@link dev.multipaxos.testkit.sim.Simulation}. */
 @NullMarked
 package dev.multipaxos.testkit.sim;
 
