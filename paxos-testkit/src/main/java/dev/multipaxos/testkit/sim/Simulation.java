@@ -390,9 +390,7 @@ public final class Simulation {
                 "liveness: everybody executes what is chosen",
                 back,
                 () -> back.stream()
-                        .allMatch(
-                                SimulatedNode
-                                        ::holdsEverything)); // session keep-alives continually add slots
+                        .allMatch(SimulatedNode::holdsEverything)); // session keep-alives continually add slots
         mustBeEqual(back);
         if (Leftovers.canLook()) {
             clients.disconnect();

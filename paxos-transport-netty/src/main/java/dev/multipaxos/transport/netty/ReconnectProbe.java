@@ -10,8 +10,8 @@ import java.util.function.Supplier;
 
 /**
  * Checks after a reload of the TLS files that a new connection to each connected peer still works. Existing connections
- * keep their certificates, so a peer that does not trust the new one, or is no longer trusted, would otherwise be noticed
- * only at the next restart. Thread-safe.
+ * keep their certificates, so a peer that does not trust the new one, or is no longer trusted, would otherwise be
+ * noticed only at the next restart. Thread-safe.
  */
 final class ReconnectProbe {
 
