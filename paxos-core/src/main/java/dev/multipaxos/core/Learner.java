@@ -68,9 +68,8 @@ final class Learner {
         executed = Math.max(executed, slot);
         if (recordedUpTo < slot) {
             recordedUpTo = slot;
-            effects.append(
-                    // otherwise a replay without that snapshot would find a hole in the log
-                    new Record.Installed(slot));
+            // Otherwise a replay without that snapshot would find a hole in the log.
+            effects.append(new Record.Installed(slot));
         }
     }
 

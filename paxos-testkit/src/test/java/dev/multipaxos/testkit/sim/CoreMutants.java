@@ -59,7 +59,7 @@ final class CoreMutants {
                         "Acceptor",
                         "VOTE_ABOVE_THE_RING",
                         "an acceptor votes for a slot that it has no place for",
-                        "return; // never grow to a number off the wire",
+                        "return; // never grow the log",
                         "vote(ballot, SlotRanges.of(slot, slot), effects); return; //"),
                 core(
                         "Acceptor",

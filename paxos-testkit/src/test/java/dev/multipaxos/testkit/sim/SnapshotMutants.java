@@ -182,7 +182,7 @@ final class SnapshotMutants {
                                 "Learner",
                                 "INSTALL_NOT_RECORDED",
                                 "the journal does not say that a snapshot stands for what it lacks",
-                                "            effects.append(\n                    new Record.Installed(slot));",
+                                "effects.append(new Record.Installed(slot));",
                                 "")
                         .foundBy("core.InstalledTest.a_follower_goes_on_behind_the_end_of_a_snapshot"),
                 core(
