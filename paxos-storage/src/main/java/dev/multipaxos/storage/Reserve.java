@@ -129,6 +129,7 @@ final class Reserve {
             disk.rename(temporary, FILE);
             disk.syncDirectory();
             size = bytes;
+            skipsLeft = 0;
         }
     }
 

@@ -45,6 +45,21 @@ class ReserveTest {
         assertThat(reserve.isWhole()).isFalse();
     }
 
+    @Test
+    void a_successful_write_ends_the_back_off_of_an_earlier_failure() throws IOException {
+        disk.writesFailFrom = disk.writes;
+        disk.writesFailTo = Integer.MAX_VALUE;
+        reserve.ensureMinimum();
+        assertThat(reserve.exists()).isFalse();
+
+        disk.writesFailFrom = Integer.MAX_VALUE;
+        reserve.make(() -> false);
+        requireNonNull(reserve.become("segment", SEGMENT_BYTES)).close();
+
+        reserve.ensureMinimum();
+        assertThat(reserve.exists()).isTrue();
+    }
+
     @ParameterizedTest
     @ValueSource(ints = {SEGMENT_BYTES - 1, SEGMENT_BYTES, WHOLE_BYTES, WHOLE_BYTES + 1, WHOLE_BYTES + 4096})
     void a_start_keeps_one_of_whole_pages_that_is_not_too_large(int bytes) throws IOException {
