@@ -39,6 +39,13 @@ class ForeignStateTest {
     }
 
     @Test
+    void a_disk_fault_may_stop_a_node_during_the_handshake_of_a_joining_node() {
+        Simulation simulation = new Simulation(268862529403809L, SimulationConfig.DEFAULT);
+        assertThat(simulation.run(20_000).coverage().count(Fault.FOREIGN_JOINER))
+                .isPositive();
+    }
+
+    @Test
     void no_node_admits_an_old_copy_that_was_started_often() {
         assertThat(run(Fault.OLD_DISK, 20).count(Situation.OLD_COPY_STARTED_OFTEN))
                 .isGreaterThan(1);
