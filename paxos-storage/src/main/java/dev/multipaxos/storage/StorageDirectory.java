@@ -7,9 +7,11 @@ import dev.multipaxos.storage.disk.Disk;
 import dev.multipaxos.storage.disk.DiskFile;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -103,11 +105,16 @@ final class StorageDirectory {
         if (listed.storageId() != found.storageId()) {
             throw Failures.damaged(disk.describe(Manifest.FILE), "it belongs to another storage than " + Owner.FILE);
         }
-        checkSegments(names, listed, found);
+        boolean trimUnfinished = checkSegments(names, listed, found);
         List<String> journal = listed.names().stream()
                 .map(name -> names.contains(name) ? name : TailCopy.unfinished(name))
                 .toList();
         new KeyCheck(disk, keyring).run(journal, names, found.cluster());
+        if (trimUnfinished || !names.containsAll(listed.names())) {
+            // The previous process may have stopped before its last manifest was durable. If a power loss restored the
+            // older manifest, that would not match the segments that are deleted or renamed below.
+            disk.syncDirectory();
+        }
         finishCopies(names, listed);
         long boots = Math.max(listed.bootCount(), new Lives(disk, found).last(listed.segments()));
         owner = found;
@@ -227,7 +234,8 @@ final class StorageDirectory {
         }
     }
 
-    private void checkSegments(List<String> names, Manifest listed, Owner found) throws IOException {
+    /** {@return whether the directory may still hold a segment that the manifest has trimmed} */
+    private boolean checkSegments(List<String> names, Manifest listed, Owner found) throws IOException {
         Set<String> there = new HashSet<>(names);
         Set<String> expected = listed.names();
         for (String name : expected) {
@@ -235,17 +243,27 @@ final class StorageDirectory {
                 throw Failures.missing(disk.describe(name), "it is a part of the journal");
             }
         }
+        List<SegmentHeader> unlisted = new ArrayList<>();
         for (String name : names) {
-            if (!expected.contains(name) && isOmitted(disk, name, there, listed, found)) {
+            if (!expected.contains(name) && isOmitted(disk, name, there, listed, found, unlisted::add)) {
                 throw Failures.damaged(disk.describe(name), OMITTED);
             }
         }
+        return unlisted.stream()
+                .anyMatch(header ->
+                        header.logicalStart() <= listed.start() && there.contains(Segment.name(header.segment())));
     }
 
     /** {@return whether a file that the manifest does not name is a segment that it should name} */
     static boolean isOmitted(Disk disk, String name, Set<String> names, Manifest listed, Owner found)
             throws IOException {
-        return Segment.isName(name) && hasRecords(disk, name) && !isTrimmed(disk, name, names, listed, found);
+        return isOmitted(disk, name, names, listed, found, header -> {});
+    }
+
+    private static boolean isOmitted(
+            Disk disk, String name, Set<String> names, Manifest listed, Owner found, Consumer<SegmentHeader> headers)
+            throws IOException {
+        return Segment.isName(name) && hasRecords(disk, name, headers) && !isTrimmed(disk, name, names, listed, found);
     }
 
     /** A copied segment that the manifest names already is whole; what may be missing is its last name. */
@@ -312,9 +330,17 @@ final class StorageDirectory {
     }
 
     private static boolean hasRecords(Disk disk, String name) throws IOException {
+        return hasRecords(disk, name, header -> {});
+    }
+
+    /** Also passes the segment's header to {@code headers}, if it has one. */
+    private static boolean hasRecords(Disk disk, String name, Consumer<SegmentHeader> headers) throws IOException {
         try (DiskFile file = disk.open(name, false)) {
             long size = file.size();
             SegmentHeader header = SegmentHeader.read(file, disk.describe(name));
+            if (header != null) {
+                headers.accept(header);
+            }
             if (header != null && header.usedBefore()) { // not those that it held then
                 Chain chain = new Chain(header.cluster(), header.storageId());
                 SegmentScan scan = new SegmentScan(disk, new Segment(header), file, chain);

@@ -263,6 +263,24 @@ class TrimTest extends SmallSegments {
     }
 
     @Test
+    void a_start_deletes_no_trimmed_segment_before_the_manifest_is_durable() throws Exception {
+        write(1, 7);
+        List<String> before = disk.journals();
+        disk.directorySyncsFail = true;
+        assertThatThrownBy(() -> trim(1, 100)).isInstanceOf(StorageException.class);
+        storage.close();
+
+        // The new manifest is visible. A power loss would bring back the old one, which lists the trimmed segments.
+        storage = fresh();
+        assertThatThrownBy(() -> storage.open(NODE, FOUNDING)).isInstanceOf(StorageException.class);
+        assertThat(disk.journals()).containsAll(before);
+
+        disk.directorySyncsFail = false;
+        assertThat(restart()).isEqualTo(List.of(Stored.of(1, 7, 3_000)));
+        assertThat(disk.journals().stream().filter(before::contains)).hasSize(1);
+    }
+
+    @Test
     void a_start_whose_journal_knows_a_later_life_than_the_manifest_counts_on_from_there() throws Exception {
         byte[] first = disk.bytes(Manifest.FILE).clone();
         for (int life = 2; life <= 5; life++) {
