@@ -20,7 +20,7 @@ import org.slf4j.LoggerFactory;
 /** The clock of this machine with the bound that chrony reports. Thread-safe. */
 final class Chrony implements IntervalClock {
 
-    /** With a wider bound the time might be more than ranges accept ahead of their logs. */
+    /** With a wider bound, a timestamp could be further ahead of a range's log than the range accepts. */
     static final Duration BOUND_MAX = Duration.ofSeconds(2);
 
     private static final Logger LOG = LoggerFactory.getLogger(Chrony.class);
@@ -28,7 +28,7 @@ final class Chrony implements IntervalClock {
     private static final long RENEW_NANOS = 1_000_000_000;
     private static final int ANSWER_SECONDS = 5;
 
-    /** The bound grows by one nanosecond in so many, which is 200 µs a second. */
+    /** The inverse of the assumed drift rate: the bound grows by 1 ns every 5,000 ns, or 200 µs per second. */
     private static final int DRIFT = 5_000;
 
     /** The reference id of local mode, in which chronyd has no source but reports "Normal" and an error of zero. */
@@ -39,14 +39,14 @@ final class Chrony implements IntervalClock {
     /** Covers the second before midnight that a leap may delete, and a clock that is off by {@link #BOUND_MAX}. */
     private static final Duration LEAP_MARGIN = Duration.ofSeconds(4);
 
-    // These are the columns of the report.
+    // Column indexes in the output of chronyc.
     private static final int REFERENCE_ID = 0;
     private static final int OFFSET = 4;
     private static final int ROOT_DELAY = 10;
     private static final int ROOT_DISPERSION = 11;
     private static final int LEAP_STATUS = 13;
 
-    /** The bound when chrony was asked, both clocks then, and the leap second that was announced. */
+    /** The bound and both clock readings at the time chrony was queried, and any announced leap second. */
     private record Report(
             long boundNanos,
             Instant wall,
@@ -76,7 +76,10 @@ final class Chrony implements IntervalClock {
             return mayHaveBegun(wall) && wall.isBefore(midnight);
         }
 
-        /** {@return the error of a clock that has been stepped by an amount, which may be this leap} */
+        /**
+         * {@return the error of a clock that has been stepped by the given amount, possibly because of this leap
+         * second}
+         */
         Duration error(Duration stepped) {
             return Collections.max(
                     List.of(SECOND, stepped.abs(), stepped.minus(step).abs()));
@@ -89,7 +92,7 @@ final class Chrony implements IntervalClock {
     private final AtomicBoolean isAsking = new AtomicBoolean();
     private volatile Report report;
     private volatile long askedNanos;
-    private volatile String trouble = ""; // of the last question
+    private volatile String trouble = ""; // empty if the last query succeeded
 
     Chrony(List<String> command, Supplier<Instant> wall, LongSupplier monotonic) {
         this.command = command;
@@ -110,16 +113,16 @@ final class Chrony implements IntervalClock {
             thread.setDaemon(true);
             thread.start();
         }
-        // The two clocks part when the time is set or the machine sleeps, and then either may be the right one.
+        // The two clocks diverge when the time is set or the machine sleeps, and then either may be the correct one.
         long passed = nanos - last.nanos();
         Duration stepped = Duration.between(last.wall(), now).minusNanos(passed);
         Leap leap = last.leap();
         Duration error = leap != null && leap.mayHaveBegun(now) ? leap.error(stepped) : stepped.abs();
         Duration bound = error.plusNanos(last.boundNanos() + passed / DRIFT);
         if (bound.compareTo(BOUND_MAX) > 0) {
-            throw new RangesException.WrongClock("the clock may be off by " + bound.toMillis() + " ms, and at most "
-                    + BOUND_MAX.toMillis() + " ms will do: "
-                    + (trouble.isEmpty() ? "chrony is asked again; see chronyc tracking" : trouble));
+            throw new RangesException.WrongClock(
+                    "the clock may be off by " + bound.toMillis() + " ms, but the limit is " + BOUND_MAX.toMillis()
+                            + " ms: " + (trouble.isEmpty() ? "querying chrony again; see chronyc tracking" : trouble));
         }
         return new Interval(now.minus(bound), now.plus(bound));
     }
@@ -130,7 +133,9 @@ final class Chrony implements IntervalClock {
             trouble = "";
         } catch (RangesException.WrongClock e) {
             if (trouble.isEmpty()) {
-                LOG.warn("the bound of the clock grows, and commits get slower: {}", e.getMessage());
+                LOG.warn(
+                        "cannot refresh the clock's error bound, so it grows and commits slow down: {}",
+                        e.getMessage());
             }
             trouble = String.valueOf(e.getMessage());
         } finally {
@@ -144,9 +149,9 @@ final class Chrony implements IntervalClock {
         String line = run();
         String[] columns = line.split(",", -1);
         if (columns.length <= LEAP_STATUS) {
-            throw wrong("says \"" + line + "\". Start chronyd");
+            throw wrong("printed \"" + line + "\". Start chronyd");
         } else if (columns[REFERENCE_ID].equals(LOCAL_MODE)) {
-            throw wrong("says that chronyd is in local mode (reference id " + LOCAL_MODE
+            throw wrong("reports that chronyd is in local mode (reference id " + LOCAL_MODE
                     + "), so the clock is not synchronised. Give chronyd a reachable time source");
         }
         Leap leap = switch (columns[LEAP_STATUS]) {
@@ -154,8 +159,7 @@ final class Chrony implements IntervalClock {
             case "Insert second" -> Leap.announcedAt(before, SECOND.negated());
             case "Delete second" -> Leap.announcedAt(before, SECOND);
             default ->
-                throw wrong(
-                        "says that the leap status is \"" + columns[LEAP_STATUS] + "\". Wait with chronyc waitsync");
+                throw wrong("reports the leap status \"" + columns[LEAP_STATUS] + "\". Wait with chronyc waitsync");
         };
         return new Report(boundNanos(line, columns), before, nanos, leap);
     }
@@ -166,7 +170,7 @@ final class Chrony implements IntervalClock {
                     new ProcessBuilder(command).redirectErrorStream(true).start();
             try (InputStream output = process.getInputStream()) {
                 if (!process.waitFor(ANSWER_SECONDS, TimeUnit.SECONDS)) {
-                    throw new IOException("it has not ended after " + ANSWER_SECONDS + " s");
+                    throw new IOException("timed out after " + ANSWER_SECONDS + " s");
                 }
                 return new String(output.readAllBytes(), StandardCharsets.UTF_8).strip();
             } finally {
@@ -180,7 +184,9 @@ final class Chrony implements IntervalClock {
         }
     }
 
-    /** The error is at most the offset, the root dispersion and half of the root delay, as chronyc's manual says. */
+    /**
+     * According to chronyc's manual, the error is at most the offset plus the root dispersion plus half the root delay.
+     */
     private long boundNanos(String line, String[] columns) {
         try {
             double seconds = Math.abs(Double.parseDouble(columns[OFFSET]))
@@ -188,7 +194,7 @@ final class Chrony implements IntervalClock {
                     + Double.parseDouble(columns[ROOT_DELAY]) / 2;
             return (long) Math.ceil(Math.min(seconds, Integer.MAX_VALUE) * 1e9);
         } catch (NumberFormatException e) {
-            throw wrong("says \"" + line + "\", which is no report. Install chrony 3 or later");
+            throw wrong("printed \"" + line + "\", which is not a tracking report. Install chrony 3 or later");
         }
     }
 

@@ -102,9 +102,9 @@ final class HostGroups implements Groups, AutoCloseable {
             try {
                 task.run();
             } catch (RangesException.WrongClock e) {
-                LOG.debug("whoever needs the time is told: {}", e.getMessage());
+                LOG.debug("the clock is unusable; calls that need the time will report this: {}", e.getMessage());
             } catch (RuntimeException e) {
-                LOG.warn("periodic work of ranges has failed, and is done again", e);
+                LOG.warn("a periodic task of the ranges failed and will be retried", e);
             }
         };
         var unused = timer.scheduleWithFixedDelay(guarded, 0, pause.toNanos(), TimeUnit.NANOSECONDS);
@@ -127,7 +127,7 @@ final class HostGroups implements Groups, AutoCloseable {
     }
 
     private static PaxosException closed() {
-        return new PaxosException.NodeStopped("this client of ranges is closed", null, false);
+        return new PaxosException.NodeStopped("this Ranges client is closed", null, false);
     }
 
     @Override

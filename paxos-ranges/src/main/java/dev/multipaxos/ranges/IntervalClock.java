@@ -5,26 +5,25 @@ import java.time.Instant;
 import java.util.List;
 
 /**
- * A clock that knows its error. Transactions and single reads are right with any clock; one with a bound also makes
- * every view hold all that anybody was told before it began. For that a commit waits until its timestamp is surely
- * past, which takes the width of the interval. {@code docs/guide/ranges.md} says what each clock promises.
+ * A clock that knows its maximum error. Transactions and single reads are correct with any clock. A bounded clock also
+ * guarantees that a view includes every result that any client received before the view began. To provide this, a
+ * commit waits until its timestamp is certainly in the past, which takes the width of the interval. See {@code
+ * docs/guide/ranges.md} for the guarantees of each clock.
  */
 @FunctionalInterface
 public interface IntervalClock {
 
     /**
-     * True time lies between two instants, or on one of them.
-     *
-     * @param earliest it is at least this
-     * @param latest it is at most this
+     * A closed interval that contains the true time.
+     * @param earliest the lower bound, inclusive
+     * @param latest the upper bound, inclusive
      */
     record Interval(Instant earliest, Instant latest) {
 
         /**
-         * Checks the order.
-         *
-         * @param earliest it is at least this
-         * @param latest it is at most this
+         * Checks the order of the bounds.
+         * @param earliest the lower bound, inclusive
+         * @param latest the upper bound, inclusive
          * @throws IllegalArgumentException if {@code latest} is before {@code earliest}
          */
         public Interval {
@@ -35,21 +34,23 @@ public interface IntervalClock {
     }
 
     /**
-     * Tells the time. It is called by any thread, several at once, and must not wait.
-     *
-     * @return an interval that true time was in at some moment of the call
-     * @throws RangesException.WrongClock if the clock cannot tell now; what needs the time fails then
+     * Reads the clock. This method may be called concurrently from any thread and must not block.
+     * @return an interval that contained the true time at some moment during the call
+     * @throws RangesException.WrongClock if the time is currently unavailable; the operation that needs it then fails
      */
     Interval now();
 
-    /** {@return whether {@link #now} keeps its promise, as is the default; if not, nobody relies on it or waits} */
+    /**
+     * {@return whether {@link #now} is guaranteed to contain the true time} The default is true. If false, no operation
+     * relies on the interval, and commits do not wait.
+     */
     default boolean isBounded() {
         return true;
     }
 
     /**
-     * {@return the default, which needs no bound and never waits} Timestamps follow the hosts' clocks, or the highest
-     * that a client has heard if that is higher.
+     * {@return the default clock, which needs no error bound and never delays a commit} Timestamps follow the hosts'
+     * clocks, or the highest timestamp that a client has seen if that is higher.
      */
     static IntervalClock hybrid() {
         return new IntervalClock() {
@@ -67,9 +68,9 @@ public interface IntervalClock {
     }
 
     /**
-     * Believes that this machine's clock is never off by more than a bound. Nothing checks that.
-     *
-     * @param bound from zero to 2 s; each commit takes twice as long
+     * Returns a clock that assumes that this machine's clock is never off by more than a bound. The assumption is not
+     * checked.
+     * @param bound the maximum error, from zero to 2 s; each commit takes twice this duration
      * @return the clock
      * @throws IllegalArgumentException if the bound is out of range
      */
@@ -84,12 +85,11 @@ public interface IntervalClock {
     }
 
     /**
-     * Takes the bound from chrony, by running {@code chronyc -c tracking} now, and then once a second while a server or
-     * client has it. In between the bound grows by 200 µs a second; above 2 s the clock cannot tell the time. For a few
-     * seconds around a leap second the bound is one second wider.
-     *
+     * Returns a clock that gets its error bound from chrony. It runs {@code chronyc -c tracking} immediately, and then
+     * once per second while a server or client uses the clock. Between runs the bound grows by 200 µs per second; above
+     * 2 s, reading the clock fails. For a few seconds around a leap second the bound is one second wider.
      * @return the clock
-     * @throws RangesException.WrongClock if chronyc cannot be run, or says that the clock is not synchronised, which
+     * @throws RangesException.WrongClock if chronyc cannot be run, or reports that the clock is not synchronised, which
      *     includes chrony's {@code local} mode
      */
     static IntervalClock chrony() {

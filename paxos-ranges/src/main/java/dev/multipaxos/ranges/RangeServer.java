@@ -172,7 +172,7 @@ public final class RangeServer implements AutoCloseable {
         public RangeServer start() {
             check();
             if (isUsed) {
-                throw new IllegalStateException("a server was started with these builders before: make new ones");
+                throw new IllegalStateException("these builders have already started a server: create new builders");
             }
             isUsed = true;
             RangeTypes types = new RangeTypes(clock, replicas == null ? 0 : replicas);
@@ -195,7 +195,7 @@ public final class RangeServer implements AutoCloseable {
         private static void checkLimits(Limits limits) {
             if (limits.valueBytes() < VALUE_BYTES_MIN) {
                 throw new PaxosException.InvalidConfiguration(List.of("Limits.valueBytes " + limits.valueBytes()
-                        + " of a host with ranges must be at least " + VALUE_BYTES_MIN + ", as is the default"));
+                        + " of a host with ranges must be at least " + VALUE_BYTES_MIN + ", which is the default"));
             }
         }
 

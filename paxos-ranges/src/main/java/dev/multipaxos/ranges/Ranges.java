@@ -112,8 +112,9 @@ public final class Ranges implements AutoCloseable {
     /** A write that bypassed the transaction would repeat with each attempt, and a read would not be certified. */
     void checkOutsideTransaction() {
         if (isInTransaction.get()) {
-            throw new IllegalStateException("this call would be no part of the transaction that it is made in: read"
-                    + " and write with the Transaction that the function is given, and not with a Table or Ranges");
+            throw new IllegalStateException(
+                    "this call would bypass the enclosing transaction: read and write through the"
+                            + " Transaction that is passed to the function, not through a Table or Ranges");
         }
     }
 
@@ -242,7 +243,7 @@ public final class Ranges implements AutoCloseable {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw mayWrite
-                    ? new PaxosException.OutcomeUnknown("the thread was interrupted; what it asked for may take effect")
+                    ? new PaxosException.OutcomeUnknown("the thread was interrupted; the request may still take effect")
                     : new PaxosException.Unavailable("the thread was interrupted; nothing was written");
         } catch (ExecutionException e) {
             if (e.getCause() instanceof Error error) {

@@ -62,7 +62,7 @@ public final class Table<K, V> {
         int bytes = Bytes.utf8(Objects.requireNonNull(name, "name")).length();
         if (bytes == 0 || bytes > NAME_BYTES_MAX) {
             throw new IllegalArgumentException(
-                    "the name of a table must have 1 to " + NAME_BYTES_MAX + " bytes, and has " + bytes);
+                    "a table name must be 1 to " + NAME_BYTES_MAX + " bytes long, but has " + bytes);
         }
         if (Character.isSpaceChar(name.charAt(0))
                 || Character.isSpaceChar(name.charAt(name.length() - 1))
@@ -70,8 +70,9 @@ public final class Table<K, V> {
                         .anyMatch(letter -> Character.isISOControl(letter)
                                 || letter == 0xfeff
                                 || Character.getType(letter) == Character.SURROGATE)) {
-            throw new IllegalArgumentException("the name of table \"" + name + "\" may have no control character, no"
-                    + " byte-order mark, no half of a character, and no space at its ends");
+            throw new IllegalArgumentException("the table name \"" + name
+                    + "\" must not contain a control character, a byte-order mark or an unpaired surrogate,"
+                    + " or start or end with a space");
         }
         return name;
     }
@@ -159,7 +160,7 @@ public final class Table<K, V> {
     Table<K, V> of(Ranges client) {
         if (!client.equals(ranges)) {
             throw new IllegalArgumentException(
-                    this + " was named by another client: get it from the Ranges that it is used with");
+                    this + " belongs to another client: get the table from the Ranges instance that uses it");
         }
         return this;
     }
@@ -177,8 +178,8 @@ public final class Table<K, V> {
 
     private ByteString checked(Bytes bytes, String what, int bytesMax) {
         if (bytes.length() > bytesMax) {
-            throw new IllegalArgumentException("a " + what + " of " + this + " has " + bytes.length()
-                    + " bytes, and may have at most " + bytesMax);
+            throw new IllegalArgumentException(
+                    "a " + what + " of " + this + " has " + bytes.length() + " bytes, but the limit is " + bytesMax);
         }
         return ByteString.copyFrom(bytes.array(), bytes.offset(), bytes.length());
     }
@@ -195,11 +196,11 @@ public final class Table<K, V> {
 
     private static <T> T decode(Codec<T> codec, String what, ByteString key, ByteString bytes) {
         try {
-            return Objects.requireNonNull(codec.decode(Bytes.wrap(bytes.toByteArray())), "the codec makes null of it");
+            return Objects.requireNonNull(codec.decode(Bytes.wrap(bytes.toByteArray())), "the codec returned null");
         } catch (RuntimeException e) {
             throw new IllegalStateException(
                     "the " + what + " of " + bytes.size() + " bytes at " + Span.show(key) + " cannot be decoded: " + e
-                            + ". Name the table with the codecs that it was written with",
+                            + ". Open the table with the codecs that it was written with",
                     e);
         }
     }

@@ -107,8 +107,9 @@ public sealed class View permits Transaction {
 
     void checkUsable() {
         if (!Thread.currentThread().equals(owner) || hasEnded) {
-            throw new IllegalStateException("a view or transaction, and its streams, can be used only while its"
-                    + " function runs, and by that thread: collect what a scan finds before returning");
+            throw new IllegalStateException(
+                    "a view or transaction, and its streams, can be used only while its function runs, and"
+                            + " only by that function's thread: collect scan results before returning");
         }
     }
 

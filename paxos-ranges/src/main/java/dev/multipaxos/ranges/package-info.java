@@ -1,4 +1,4 @@
-/** A sorted map with transactions over many groups; {@code docs/guide/ranges.md} explains it. */
+/** A sorted map with transactions over many groups. See {@code docs/guide/ranges.md}. */
 @NullMarked
 package dev.multipaxos.ranges;
 

@@ -28,7 +28,7 @@ final class AddedCheck {
         this.check = check;
     }
 
-    /** {@return null for a statement that SQLite executes alike on all members} */
+    /** {@return the added check, or null for a statement that SQLite executes identically on all members} */
     static @Nullable AddedCheck of(SqlText statement) {
         if (!statement.verb().equals("ALTER")) {
             return null;
@@ -81,7 +81,8 @@ final class AddedCheck {
             update.setString(1, altered);
             update.setString(2, table);
             update.executeUpdate();
-            Connections.run(connection, "PRAGMA main.schema_version=" + (version + 1)); // all connections reload
+            // makes all connections reload the schema
+            Connections.run(connection, "PRAGMA main.schema_version=" + (version + 1));
         } finally {
             Connections.run(connection, "PRAGMA writable_schema=OFF");
         }

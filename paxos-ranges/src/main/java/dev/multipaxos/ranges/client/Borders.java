@@ -83,12 +83,14 @@ public final class Borders {
                     if (answer.getStatus() == Status.DONE) {
                         return Futures.done();
                     } else if (isNoted && answer.getStatus() == Status.OK) {
-                        return failedFuture(
-                                goesOn(key, "the first attempt was given up, as when hosts have their groupsMax"));
+                        return failedFuture(goesOn(
+                                key,
+                                "the first attempt was aborted, for example because the hosts have"
+                                        + " reached groupsMax"));
                     } else if (patience.isOver()) {
                         return failedFuture(goesOn(
                                 key,
-                                "it has not ended after " + patience.passed().toSeconds()
+                                "it has not finished after " + patience.passed().toSeconds()
                                         + " s, and needs a majority of both ranges"));
                     }
                     return caller.groups
@@ -99,7 +101,7 @@ public final class Borders {
     }
 
     private static PaxosException goesOn(ByteString key, @Nullable String why) {
-        return new PaxosException.OutcomeUnknown(
-                "the split or merge at " + Span.show(key) + " may still happen, and the hosts' logs say more: " + why);
+        return new PaxosException.OutcomeUnknown("the split or merge at " + Span.show(key)
+                + " may still happen (see the hosts' logs for details): " + why);
     }
 }

@@ -122,9 +122,9 @@ public final class Caller {
                     if (!(Futures.cause(failure) instanceof PaxosException.NotHere)) {
                         return failedFuture(failure);
                     }
-                    return patience.pause(
-                                    () -> "these hosts have no directory of ranges. Start them with RangeServer.on(…);"
-                                            + " the first time all founders must run, and with TLS each needs RangeServer.Builder.tls")
+                    return patience.pause(() -> "these hosts have no range directory. Start them with"
+                                    + " RangeServer.on(…). All initial members must be running for"
+                                    + " the first start, and with TLS each needs" + " RangeServer.Builder.tls")
                             .thenCompose(paused -> callDirectory(request, call, patience));
                 });
     }
@@ -134,15 +134,16 @@ public final class Caller {
             throw new PaxosException.NotExecuted(answer.getText());
         } else if (answer.getStatus() == Status.TIMELESS) {
             throw new RangesException.WrongClock("the host that leads the group \""
-                    + GroupNames.of(GroupNames.DIRECTORY) + "\" cannot tell the time: " + answer.getText());
+                    + GroupNames.of(GroupNames.DIRECTORY) + "\" cannot read its clock: " + answer.getText());
         }
         return answer;
     }
 
     /** {@return the exception for an operation whose timestamp a range keeps rejecting as too far ahead} */
     static RangesException.WrongClock ahead(int range, Answer answer, Patience patience) {
-        return new RangesException.WrongClock(patience.giveUp("the log of range " + range + " is at "
-                + Time.show(answer.getTimestamp()) + ", and the IntervalClock says that it may be more than 5 s later."
-                + " Compare the clocks of all hosts and of this client, and their bounds"));
+        return new RangesException.WrongClock(
+                patience.giveUp("the log of range " + range + " is at " + Time.show(answer.getTimestamp())
+                        + ", but the IntervalClock may be more than 5 s ahead of that. Compare the clocks and error"
+                        + " bounds of all hosts and of this client"));
     }
 }

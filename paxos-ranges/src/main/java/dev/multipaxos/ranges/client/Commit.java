@@ -208,7 +208,7 @@ final class Commit {
         Throwable cause = Futures.cause(failure);
         return cause instanceof PaxosException known && known.mayHaveBeenApplied()
                 ? new PaxosException.Unavailable(
-                        "nothing was written, as a range did not answer: " + known.getMessage())
+                        "nothing was written because a range did not respond: " + known.getMessage())
                 : new CompletionException(cause);
     }
 }

@@ -36,9 +36,9 @@ public final class Futures {
         var unused = work.exceptionally(failure -> {
             Throwable cause = cause(failure);
             if (cause instanceof PaxosException) {
-                LOG.debug("left for later: {}", cause.toString());
+                LOG.debug("a background task failed and will be retried: {}", cause.toString());
             } else {
-                LOG.warn("work on ranges has failed, and is left for later", cause);
+                LOG.warn("a background task of the ranges failed and will be retried", cause);
             }
             return null;
         });

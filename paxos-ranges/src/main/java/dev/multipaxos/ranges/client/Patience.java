@@ -9,7 +9,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
-/** How long one operation goes on trying, and its pauses in between. It is used by one step at a time. */
+/** The deadline of one operation and the backoff between its attempts. Only one step may use it at a time. */
 public final class Patience {
 
     private static final long PAUSE_NANOS_MIN = 500_000;
@@ -27,7 +27,7 @@ public final class Patience {
         this.begunNanos = groups.nanoTime();
     }
 
-    /** {@return how often it has paused} */
+    /** {@return the number of pauses so far} */
     int pauses() {
         return pauses;
     }
@@ -40,12 +40,15 @@ public final class Patience {
         return passed().compareTo(deadline) >= 0;
     }
 
-    /** Pauses for a random time that grows, so that those who are in each other's way part. */
+    /** Pauses with randomized, growing backoff, so that conflicting operations stop colliding. */
     CompletableFuture<Void> pause() {
         return groups.sleep(Math.floorMod(groups.random(), nextBoundNanos(PAUSE_NANOS_MIN)));
     }
 
-    /** Pauses behind a lost attempt. Rivals get through one by one when the pauses are some attempts long for each. */
+    /**
+     * Pauses after an attempt that lost a conflict. The pause scales with the attempt's duration, because competing
+     * transactions commit one by one only when the pauses allow a few attempts' time for each of them.
+     */
     CompletableFuture<Void> pauseBehind(long attemptNanos) {
         long mostNanos = nextBoundNanos(Math.min(Math.max(attemptNanos, PAUSE_NANOS_MIN), PAUSE_NANOS_MAX));
         long allowedNanos = Math.min(TimeUnit.NANOSECONDS.convert(deadline) / 8 + 1, PAUSE_NANOS_MAX);
@@ -56,7 +59,7 @@ public final class Patience {
         return Backoff.delay(firstNanos, FACTOR_MAX * firstNanos, pauses++);
     }
 
-    /** Pauses, or fails with {@link PaxosException.Unavailable} when it is over. */
+    /** Pauses, or fails with {@link PaxosException.Unavailable} if the deadline has passed. */
     public CompletableFuture<Void> pause(Supplier<String> why) {
         return isOver() ? failedFuture(new PaxosException.Unavailable(giveUp(why.get()))) : pause();
     }

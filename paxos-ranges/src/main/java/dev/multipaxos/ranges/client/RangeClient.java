@@ -52,7 +52,10 @@ public final class RangeClient {
         return new Sight(this, Math.max(1, TimeUnit.MICROSECONDS.convert(maxAge)));
     }
 
-    /** Reads one key linearizably. Only the first holder encountered can have been acknowledged earlier (R7). */
+    /**
+     * Reads one key linearizably. The read waits only for the first transaction that it finds holding the key, because
+     * no later holder can have been acknowledged before the read began (R7).
+     */
     public CompletableFuture<Page> get(ByteString key) {
         Set<Long> met = new HashSet<>();
         Predicate<Holder> isPassed = holder -> met.add(holder.getTransaction()) && met.size() > 1;
@@ -96,8 +99,9 @@ public final class RangeClient {
     }
 
     static String moved(int range, String keys) {
-        return "range " + range + " does not have " + keys + ", and the directory names no other. A split or merge is"
-                + " under way, which needs a majority of both ranges and of the directory: see Ranges.status()";
+        return "range " + range + " does not own " + keys
+                + ", and the directory lists no other owner. A split or merge is in progress, which needs a"
+                + " majority of both ranges and of the directory: see Ranges.status()";
     }
 
     /** Advances a range's clock with one log entry, shared by all views that wait for it (R8). */

@@ -11,7 +11,10 @@ import java.util.concurrent.CompletableFuture;
 /** Resolves multi-range transactions, whichever client started them. Thread-safe. */
 public final class Settlement {
 
-    /** A transaction's own client usually finishes it within this many backoff pauses of a waiting client. */
+    /**
+     * The number of backoff pauses before a blocked client queries the coordinator. The blocking transaction's own
+     * client usually finishes it sooner.
+     */
     private static final int PAUSES_BEFORE_ASKING = 2;
 
     /** After waiting this long, a client advances the coordinator's clock so that the transaction can expire. */
@@ -73,6 +76,6 @@ public final class Settlement {
     /** {@return a description of the blocking transaction, for an error message} */
     public static String describe(int range, Holder holder) {
         return "a transaction holds keys in range " + range + ", and range " + holder.getCoordinator()
-                + " has not told its outcome";
+                + " has not reported its outcome";
     }
 }

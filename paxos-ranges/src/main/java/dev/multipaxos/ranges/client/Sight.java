@@ -18,7 +18,7 @@ public final class Sight implements Source {
     private static final long AGE_MICROS_MAX = 30_000_000;
 
     private final RangeClient client;
-    private final long ageMicros; // 0 if it must be fresh
+    private final long ageMicros; // 0 for a view that must be current
 
     // Until the timestamp is fixed, "at" is the preferred timestamp and "floor" is the lowest acceptable one.
     private boolean isFixed;
@@ -80,10 +80,10 @@ public final class Sight implements Source {
         return switch (answer.getStatus()) {
             case BEHIND -> client.hear(range).thenCompose(heard -> onHeard(range, heard, patience));
             case FORGOTTEN ->
-                failedFuture(new RangesException.TooOld("the view is of " + Time.show(at) + ", and range " + range
+                failedFuture(new RangesException.TooOld("the view reads at " + Time.show(at) + ", but range " + range
                         + " is at " + Time.show(answer.getClock())
-                        + ". A range keeps what was overwritten for 60 s, and at most 32 MiB of it: read less in one view,"
-                        + " and go on in the next"));
+                        + ". A range keeps overwritten versions for 60 s, and at most 32 MiB of them: read"
+                        + " less in one view, and continue in a new view"));
             default -> client.getPast(range, keys, answer, patience);
         };
     }
@@ -97,7 +97,7 @@ public final class Sight implements Source {
         }
         return at <= heard.getClock() && !patience.isOver()
                 ? Futures.done()
-                : patience.pause(() -> "the clock of range " + range + " does not reach " + Time.show(at));
+                : patience.pause(() -> "the clock of range " + range + " has not reached " + Time.show(at));
     }
 
     /** {@return a future that completes when the results may be returned, because every later view will see them} */

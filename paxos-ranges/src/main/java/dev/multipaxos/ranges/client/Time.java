@@ -35,7 +35,7 @@ final class Time {
     private final Supplier<CompletableFuture<Interval>> lender;
     private volatile @Nullable Reading last;
     private final SharedCall<Reading> borrowing = new SharedCall<>();
-    private volatile long tripNanos; // of the last request
+    private volatile long tripNanos; // round-trip time of the last request
 
     Time(Groups groups, @Nullable Supplier<Interval> own, Supplier<CompletableFuture<Interval>> lender) {
         this.groups = groups;
@@ -79,9 +79,10 @@ final class Time {
             }
             return triesLeft > 1
                     ? borrow(triesLeft - 1)
-                    : failedFuture(new PaxosException.Unavailable("the hosts take " + tripNanos / 1_000_000
-                            + " ms to tell the time, which makes its bound too wide. Try again, or give this client"
-                            + " a clock with a bound (Ranges.Builder.clock)"));
+                    : failedFuture(new PaxosException.Unavailable(
+                            "reading the time from the hosts takes " + tripNanos / 1_000_000
+                                    + " ms, which makes the error bound too wide. Try again, or give this client a"
+                                    + " bounded clock (Ranges.Builder.clock)"));
         });
     }
 
@@ -128,8 +129,9 @@ final class Time {
         }
         if (patience.isOver()) {
             return failedFuture(new RangesException.WrongClock(patience.giveUp("the timestamp " + show(timestamp)
-                    + " is not past, since it may be only " + show(timestamp - leftMicros)
-                    + ". Compare the clocks of all hosts and their bounds, or use IntervalClock.hybrid()")));
+                    + " is not certainly in the past, because the time may be as early as "
+                    + show(timestamp - leftMicros)
+                    + ". Compare the clocks and error bounds of all hosts, or use IntervalClock.hybrid()")));
         }
         return groups.sleep(Math.min(leftMicros + 1, BOUNDED_NANOS / 1_000) * 1_000)
                 .thenCompose(slept -> awaitPast(timestamp, patience));

@@ -37,7 +37,8 @@ public final class Work implements Source {
     private static final int OVERHEAD_BYTES = 24;
 
     /**
-     * A read that ignores a held write usually fails certification, so it waits for the write up to this many times.
+     * The maximum number of times that a read waits for a held write. A read that ignores such a write usually fails
+     * certification.
      */
     private static final int WAITS_MAX = 4;
 
@@ -89,9 +90,9 @@ public final class Work implements Source {
     public CompletableFuture<Page> read(Span keys, int limit) {
         return fetch(keys, Math.min(limit, SCANNED_MAX - scanned)).thenApply(page -> {
             if (scanned + page.versions().size() > SCANNED_MAX) {
-                throw new IllegalArgumentException("the scans of a transaction fetch at most " + SCANNED_MAX
-                        + " keys, each 16 or more if there are so many. Give them ends, read more in a view, or"
-                        + " divide the transaction into several");
+                throw new IllegalArgumentException("the scans of a transaction may fetch at most " + SCANNED_MAX
+                        + " keys, and each scan fetches at least 16 if available. Give the scans end keys,"
+                        + " use a view for large reads, or split the transaction");
             }
             scanned += page.versions().size();
             relyOn(page);
@@ -139,9 +140,10 @@ public final class Work implements Source {
 
     private void grow(long more) {
         if (bytes + more > BYTES_MAX) {
-            throw new IllegalArgumentException("a transaction has at most " + BYTES_MAX + " bytes, and this one has "
-                    + (bytes + more) + " so far: the values that it writes, and each key that it reads or writes with "
-                    + OVERHEAD_BYTES + " more. Divide it into several");
+            throw new IllegalArgumentException(
+                    "a transaction is limited to " + BYTES_MAX + " bytes, but this one already has " + (bytes + more)
+                            + ", counting the written values, the keys read or written, and " + OVERHEAD_BYTES
+                            + " bytes per key. Split the transaction");
         }
         bytes += more;
     }
@@ -208,14 +210,15 @@ public final class Work implements Source {
     private RuntimeException giveUp(int range, Answer refusal) {
         return switch (refusal.getStatus()) {
             case CHANGED, HELD ->
-                new RangesException.Conflict(patience.giveUp("other transactions were in the way, last at "
+                new RangesException.Conflict(patience.giveUp("the transaction conflicted with others, most recently at "
                         + Span.show(refusal.getKeys(0)) + " in range " + range
-                        + ". Nothing was written. Make the transaction shorter, or only read in a view"));
+                        + ". Nothing was written. Make the transaction shorter, or use a view if it only" + " reads"));
             case AHEAD -> Caller.ahead(range, refusal, patience);
-            case MOVED -> new PaxosException.Unavailable(patience.giveUp(RangeClient.moved(range, "a key of it")));
+            case MOVED ->
+                new PaxosException.Unavailable(patience.giveUp(RangeClient.moved(range, "a key of the transaction")));
             default ->
                 new PaxosException.Unavailable(
-                        patience.giveUp("the ranges of the transaction took more than 2 s to commit it together"));
+                        patience.giveUp("the two-phase commit across the transaction's ranges took more than 2 s"));
         };
     }
 }

@@ -137,7 +137,7 @@ final class Commits {
     private static @Nullable ByteString changed(RangeState state, Span keys, long since) {
         Version newest = state.versions.first(keys);
         if (since < state.versions.completeFrom() && (newest == null || !keys.isOneKey())) {
-            return keys.start(); // A deletion may have been collected since.
+            return keys.start(); // A deletion after the read may have been garbage-collected.
         }
         while (newest != null && newest.getTimestamp() <= since) {
             newest = state.versions.next(keys, newest);

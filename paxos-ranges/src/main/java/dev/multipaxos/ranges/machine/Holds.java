@@ -47,8 +47,8 @@ final class Holds {
     }
 
     /**
-     * {@return the spans that no other span contains, by start key} Of those that start at or below a key, the last one
-     * also ends last.
+     * {@return the spans that no other span contains, by start key} Among the spans that start at or below any key, the
+     * last to start is also the last to end.
      */
     private static NavigableMap<ByteString, Span> outermost(List<Span> spans) {
         spans.sort(Comparator.comparing(Span::start, Span.ORDER));

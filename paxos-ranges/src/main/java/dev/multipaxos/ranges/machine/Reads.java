@@ -30,7 +30,7 @@ final class Reads {
         }
         long at = read.getAt() == 0 || read.getOrLater() ? Math.max(read.getAt(), state.sure(keys)) : read.getAt();
         if (at > state.clock) {
-            return Messages.answer(Status.BEHIND); // A commit may still get a timestamp at or below it (R8).
+            return Messages.answer(Status.BEHIND); // A commit may still get a timestamp at or below the read's (R8).
         }
         Held writer = state.holds.writer(keys);
         if (writer != null && (writer.getTimestamp() <= at || state.sure(keys) < state.horizon())) {
@@ -73,7 +73,9 @@ final class Reads {
         return page;
     }
 
-    /** A key that is held counts as changed, since its write may be acknowledged already (R7). */
+    /**
+     * Lists the keys that changed. A held key counts as changed, because its write may already be acknowledged (R7).
+     */
     static Answer.Builder changes(RangeState state, Relied cached) {
         Span keys = Span.of(cached.getKeys());
         if (!state.span.contains(keys)) {

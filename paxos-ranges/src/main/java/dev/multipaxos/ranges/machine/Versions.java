@@ -29,7 +29,7 @@ final class Versions {
     /** The approximate maximum number of old versions that one command removes, which takes a few milliseconds. */
     private static final int COLLECTED_MAX = 16_384;
 
-    /** By key, and the newest version of a key first. */
+    /** Orders versions by key, and the versions of one key from newest to oldest. */
     static final Comparator<Version> ORDER = (one, other) -> {
         int byKey = Span.compare(one.getKey(), other.getKey());
         return byKey != 0 ? byKey : Long.compare(other.getTimestamp(), one.getTimestamp());
@@ -37,7 +37,7 @@ final class Versions {
 
     private final NavigableSet<Version> all = new TreeSet<>(ORDER);
 
-    /** Every version that is a deletion or hides an older one is here, or among the kept deletions. */
+    /** Every version that is a deletion or hides an older version is in this queue or in {@code keptDeletions}. */
     private final Queue<Version> hiding =
             new PriorityQueue<>(Comparator.comparingLong(Version::getTimestamp).thenComparing(ORDER));
 
@@ -120,7 +120,10 @@ final class Versions {
         }
     }
 
-    /** {@return the timestamp from which no visible version, and above which no deletion, has been removed} */
+    /**
+     * {@return the timestamp from which the history is complete} No version that is visible at or above it, and no
+     * deletion above it, has been removed.
+     */
     long completeFrom() {
         return completeFrom;
     }
@@ -129,7 +132,7 @@ final class Versions {
         completeFrom = Math.max(completeFrom, timestamp);
     }
 
-    /** {@return whether there is something to collect once time has passed} */
+    /** {@return whether any version will become collectable as time passes} */
     boolean hasOld() {
         return !hiding.isEmpty();
     }

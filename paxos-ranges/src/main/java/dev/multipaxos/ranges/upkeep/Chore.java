@@ -14,7 +14,7 @@ final class Chore {
 
     private final String what;
     private CompletableFuture<?> last = Futures.done();
-    private volatile long failures; // consecutive
+    private volatile long failures; // consecutive failures
 
     Chore(String what) {
         this.what = what;
@@ -28,10 +28,10 @@ final class Chore {
                 // A single failure is normal during an election or restart. Repeated failures are logged exponentially
                 // less often.
                 if (failure != null && !(Futures.cause(failure) instanceof PaxosException) && count == 1) {
-                    LOG.warn("{} has failed, and is tried again", what, Futures.cause(failure));
+                    LOG.warn("{} failed and will be retried", what, Futures.cause(failure));
                 } else if (failure != null && count > 1 && Long.bitCount(count) == 1) {
                     LOG.warn(
-                            "{} has failed {} times in a row, and is tried again: {}",
+                            "{} failed {} times in a row and will be retried: {}",
                             what,
                             count,
                             Futures.cause(failure).getMessage());

@@ -39,7 +39,8 @@ final class Keeper {
     private final int range;
     private final Sizing sizing;
 
-    // Sweeping waits for other ranges and must not delay the checks.
+    // The cleanup of abandoned transactions is a separate task, because it waits for other ranges and must not delay
+    // the checks.
     private final Chore looking;
     private final Chore sweeping;
 
@@ -55,8 +56,8 @@ final class Keeper {
         this.hosting = hosting;
         this.range = range;
         this.sizing = new Sizing(caller, policy, range);
-        this.looking = new Chore("looking after range " + range);
-        this.sweeping = new Chore("finishing what clients have left in range " + range);
+        this.looking = new Chore("maintenance of range " + range);
+        this.sweeping = new Chore("cleanup of abandoned transactions in range " + range);
     }
 
     void tick(Hosting.Led led) {
@@ -118,8 +119,9 @@ final class Keeper {
     }
 
     /**
-     * A range that the directory no longer lists never receives keys again, so it coordinates no new commits. A query
-     * to a removed range treats the transaction as aborted, so the range must have no unfinished commit.
+     * Removes the range once the directory no longer lists it and it has no unfinished commit. An unlisted range never
+     * receives keys again, so it coordinates no new commits. Existing commits must finish first, because a client that
+     * queries a removed coordinator treats the transaction as aborted.
      */
     private CompletableFuture<Void> removeIfDone() {
         return caller.read(
@@ -132,6 +134,6 @@ final class Keeper {
                                 .thenCompose(last -> last.getSummary().getDecisionsCount() > 0
                                         ? Futures.done()
                                         : hosting.remove(range)
-                                                .thenRun(() -> LOG.info("range {} is empty, and removed", range))));
+                                                .thenRun(() -> LOG.info("removed empty range {}", range))));
     }
 }

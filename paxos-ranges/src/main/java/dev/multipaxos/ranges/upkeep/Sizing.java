@@ -77,7 +77,7 @@ final class Sizing {
             return Futures.done();
         } else if (now.nanos() - calmNanos >= TimeUnit.NANOSECONDS.convert(policy.splitAfter())) {
             calmNanos = now.nanos();
-            return split(Measure.CALLS, Math.round(rate) + " calls a second");
+            return split(Measure.CALLS, Math.round(rate) + " requests per second");
         } else if (summary.getBytes() > policy.splitBytes()
                 && (now.nanos() - walkNanos >= 0 || !walked.equals(summary.getKeys()))) {
             walked = summary.getKeys();
@@ -126,7 +126,7 @@ final class Sizing {
             }
             Request.Builder merge =
                     Request.newBuilder().setMerge(border(summary.getKeys().getStart()));
-            return begin(merge, "merges into range " + neighbour + ": both are small and quiet");
+            return begin(merge, "merges into range " + neighbour + ": both are small and have low load");
         });
     }
 

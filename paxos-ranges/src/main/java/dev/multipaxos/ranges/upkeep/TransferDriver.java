@@ -91,7 +91,7 @@ final class TransferDriver {
                 .thenCompose(dropped ->
                         step(GroupNames.DIRECTORY, Request.newBuilder().setEnd(id)))
                 .thenRun(() -> LOG.info(
-                        "{} has gone from range {} to range {}",
+                        "moved {} from range {} to range {}",
                         Span.of(transfer.getKeys()),
                         transfer.getFrom(),
                         transfer.getTo()));
@@ -184,7 +184,7 @@ final class TransferDriver {
     private Answer answered(Answer answer) {
         if (answer.getStatus() == Status.MOVED) {
             throw new PaxosException.Unavailable("range " + transfer.getFrom() + " or " + transfer.getTo()
-                    + " has no group; its transfer " + transfer.getId() + " may have ended meanwhile");
+                    + " has no group; transfer " + transfer.getId() + " may already have ended");
         }
         return answer;
     }

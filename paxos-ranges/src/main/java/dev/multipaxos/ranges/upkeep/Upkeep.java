@@ -32,7 +32,7 @@ public final class Upkeep {
     private final Caller caller;
     private final Hosting hosting;
     private final Policy policy;
-    private final Chore founding = new Chore("creating the directory of ranges");
+    private final Chore founding = new Chore("creating the range directory");
     private final Chore transferring = new Chore("a split or merge");
     private Map<Integer, Keeper> keepers = Map.of();
 
@@ -80,8 +80,9 @@ public final class Upkeep {
                 .thenCompose(first -> {
                     if (first.hasSummary()
                             && !Span.of(first.getSummary().getKeys()).equals(Span.ALL)) {
-                        throw new PaxosException.NotExecuted("there are ranges, and their directory was removed. It"
-                                + " cannot be made anew: begin with empty hosts");
+                        throw new PaxosException.NotExecuted(
+                                "ranges exist, but their directory was removed. It cannot be recreated:"
+                                        + " start again with empty hosts");
                     }
                     return hosting.create(GroupNames.FIRST);
                 })
@@ -89,7 +90,10 @@ public final class Upkeep {
                 .thenAccept(created -> {});
     }
 
-    /** Drives one transfer whose source range this host leads. Transfers take turns, because one may be stuck. */
+    /**
+     * Drives one transfer whose source range this host leads. Transfers are picked round-robin, because one may be
+     * stuck.
+     */
     private CompletableFuture<Void> transfer(Set<Integer> led) {
         Request.Builder question = Request.newBuilder().setTransfers(Nothing.getDefaultInstance());
         return caller.read(GroupNames.DIRECTORY, Groups.Reach.LEADER, question).thenCompose(answer -> {

@@ -24,7 +24,7 @@ public final class Messages {
     public static final Codec<Answer> ANSWERS =
             codec(Answer.parser(), "answer", answer -> answer.getStatus() != Status.UNRECOGNIZED);
 
-    /** Snapshots are written in this format. */
+    /** The format version of the snapshots that this code writes. */
     public static final int FORMAT = 1;
 
     private Messages() {}
@@ -42,11 +42,11 @@ public final class Messages {
                 try {
                     message = parser.parseFrom(bytes.array(), bytes.offset(), bytes.length());
                 } catch (InvalidProtocolBufferException e) {
-                    throw new IllegalArgumentException("this is no " + what + " of ranges: " + e.getMessage(), e);
+                    throw new IllegalArgumentException("not a valid paxos-ranges " + what + ": " + e.getMessage(), e);
                 }
                 if (!isKnown.test(message)) {
                     throw new IllegalArgumentException(
-                            "this is no " + what + " of ranges, or one of a later version of paxos-ranges");
+                            "not a valid paxos-ranges " + what + ", or one from a later version");
                 }
                 return message;
             }
@@ -83,8 +83,9 @@ public final class Messages {
 
     public static void checkFormat(int format) throws IOException {
         if (format != FORMAT) {
-            throw new IOException("the snapshot has format " + format + ", and this paxos-ranges reads format " + FORMAT
-                    + ": start the version that wrote it, or a later one");
+            throw new IOException(
+                    "the snapshot has format " + format + ", but this version of paxos-ranges reads format " + FORMAT
+                            + ": start the version that wrote it, or a later one");
         }
     }
 }

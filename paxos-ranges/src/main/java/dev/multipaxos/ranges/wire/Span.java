@@ -13,7 +13,7 @@ import java.util.HexFormat;
  */
 public record Span(ByteString start, ByteString end) {
 
-    /** No key begins with the byte 0xff, since each begins with the name of its table in UTF-8. */
+    /** The span of all keys. No key begins with the byte 0xff, because each begins with its table's name in UTF-8. */
     public static final Span ALL = new Span(ByteString.EMPTY, ByteString.copyFrom(new byte[] {(byte) 0xff}));
 
     public static final Span NONE = new Span(ByteString.EMPTY, ByteString.EMPTY);
