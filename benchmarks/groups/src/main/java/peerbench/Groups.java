@@ -4,29 +4,33 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.IntStream;
 
-/** What one process has of a system: a member of each group. Groups are numbered from 0, and count their commands. */
+/**
+ * One process's members of the system under test, one per group. Groups are numbered from 0 and count their commands.
+ */
 interface Groups extends AutoCloseable {
-    /** Creates the groups. It is called once, in each of the three founders at the same time. */
+    /** Creates the groups. Called once, concurrently in each of the three initial members. */
     default void create() throws Exception {}
 
-    /** Opens the groups after a restart, where the system does not do that by itself. */
+    /** Reopens the groups after a restart, if the system does not do so itself. */
     default void reopen() throws Exception {}
 
     boolean leads(int group);
 
     void write(int group, byte[] command, Client.Done done);
 
-    /** Tells whether a write that has failed in this way may have been executed all the same. */
+    /** Returns whether a write that failed with this exception may still have been executed. */
     default boolean leavesDoubt(Throwable failure) {
         return true;
     }
 
-    /** Tells how many groups have yet to come to rest, in a system whose groups do. */
+    /** Returns the number of groups that are not quiescent yet, or 0 if the system has no quiescence. */
     default int awake() {
         return 0;
     }
 
-    /** Says who a process is: ids count from 1, the founders have the first three ports, and a newcomer the fourth. */
+    /**
+     * Identifies a process. Ids start at 1. The initial members use the first three ports, and a new member the fourth.
+     */
     record Place(int id, List<Integer> ports, Path folder) {
         static final String LOOPBACK = "127.0.0.1";
         static final int FOUNDERS = 3;

@@ -16,7 +16,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.IntFunction;
 import java.util.stream.Stream;
 
-/** Starts, asks and ends the processes of one system. Nothing waits beyond the time that was last allowed. */
+/** Starts, queries and stops the processes of one system. Requests time out at the deadline set by {@link #allow}. */
 final class GroupsCluster implements AutoCloseable {
     private final GroupsSystem system;
     private final GroupsPlan plan;
@@ -35,7 +35,7 @@ final class GroupsCluster implements AutoCloseable {
         Files.createDirectories(folder);
     }
 
-    /** Finds ports below those that Linux gives to outgoing connections, which could take one during a restart. */
+    /** Finds free ports below Linux's ephemeral range, so that no outgoing connection can take one during a restart. */
     private static List<Integer> freePorts() throws IOException {
         List<Integer> free = new ArrayList<>();
         for (int port = ThreadLocalRandom.current().nextInt(24_000, 32_000);
@@ -44,7 +44,7 @@ final class GroupsCluster implements AutoCloseable {
             try (ServerSocket socket = new ServerSocket(port, 1, InetAddress.getByName(Groups.Place.LOOPBACK))) {
                 free.add(socket.getLocalPort());
             } catch (BindException taken) {
-                // The next one may be free.
+                // Try the next port.
             }
         }
         return free;
@@ -112,7 +112,7 @@ final class GroupsCluster implements AutoCloseable {
         return askEach(rank -> line);
     }
 
-    /** Asks all at once. Lines and answers are in the order of {@link #ids}. */
+    /** Sends a request to every process before it waits for a response. Both are in the order of {@link #ids}. */
     List<Map<String, String>> askEach(IntFunction<String> lines) throws Exception {
         List<Integer> ids = ids();
         for (int rank = 0; rank < ids.size(); rank++) {
@@ -138,7 +138,7 @@ final class GroupsCluster implements AutoCloseable {
         throw new IOException("not done in " + Math.round(allowed) + " s");
     }
 
-    /** Tells how much CPU time all processes have used, also those that have ended. */
+    /** Returns the total CPU time of all processes, including those that have exited. */
     double cpuSeconds() {
         return cpuSecondsOfEnded
                 + alive.values().stream().mapToDouble(Proc::cpuSeconds).sum();
@@ -148,7 +148,7 @@ final class GroupsCluster implements AutoCloseable {
         return ids().stream().mapToLong(id -> bytes(data(id).toFile())).max().orElseThrow();
     }
 
-    /** Counts with {@link File}, for which a file that is deleted meanwhile is merely empty. */
+    /** Uses {@link File}, which reports a length of 0 for a concurrently deleted file instead of throwing. */
     private static long bytes(File file) {
         File[] inside = file.listFiles();
         return inside == null
@@ -162,7 +162,7 @@ final class GroupsCluster implements AutoCloseable {
         proc.kill();
     }
 
-    /** Lets the JVMs exit in order, so that a profiler can write what it has. */
+    /** Shuts the JVMs down gracefully, so that a profiler can write its results. */
     void end() throws InterruptedException {
         cpuSecondsOfEnded = cpuSeconds();
         alive.values().forEach(proc -> proc.process.toHandle().destroy());
@@ -174,7 +174,7 @@ final class GroupsCluster implements AutoCloseable {
         alive.clear();
     }
 
-    /** Deletes all that the processes have written, but for their logs. */
+    /** Deletes all files that the processes have written, except their logs. */
     void deleteData() throws IOException {
         try (Stream<Path> files = Files.list(folder)) {
             for (Path file :

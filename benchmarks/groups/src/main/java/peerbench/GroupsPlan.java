@@ -6,7 +6,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 
-/** Holds what the command line asks for. */
+/** The parsed command line. */
 record GroupsPlan(List<GroupsSystem> systems, List<String> steps, Map<String, String> settings) {
     static final int OUTSTANDING = 4_096;
 
@@ -31,7 +31,10 @@ record GroupsPlan(List<GroupsSystem> systems, List<String> steps, Map<String, St
             "classes", "",
             "results", "target/results.txt");
 
-    /** Says in an {@link IllegalArgumentException} which word cannot be meant, before anything is started. */
+    /**
+     * Parses the arguments before any process starts. Throws an {@link IllegalArgumentException} that names an invalid
+     * one.
+     */
     static GroupsPlan parse(List<String> words) {
         Map<String, String> settings = new TreeMap<>(DEFAULTS);
         List<String> systems = new ArrayList<>();
@@ -40,7 +43,7 @@ record GroupsPlan(List<GroupsSystem> systems, List<String> steps, Map<String, St
                 String[] setting = word.substring(2).split("=", 2);
                 require(
                         setting.length == 2 && DEFAULTS.containsKey(setting[0]),
-                        word + " is no setting. There are, with their defaults: " + new TreeMap<>(DEFAULTS));
+                        word + " is not a valid setting. The settings and their defaults are: " + new TreeMap<>(DEFAULTS));
                 settings.put(setting[0], setting[1].strip());
             } else {
                 systems.add(word);
@@ -63,12 +66,12 @@ record GroupsPlan(List<GroupsSystem> systems, List<String> steps, Map<String, St
         List<String> steps = List.of(text.split(","));
         require(
                 STEPS.containsAll(steps) && Set.copyOf(steps).size() == steps.size(),
-                "--steps takes some of " + STEPS + ", each once");
+                "--steps takes a subset of " + STEPS + ", without duplicates");
         List<String> last =
                 steps.stream().dropWhile(step -> !step.matches("kill|replace")).toList();
         require(
                 String.join(",", last).matches("(kill(,replace)?)?"),
-                "only replace can follow kill, and it needs kill");
+                "only replace can follow kill, and replace requires kill");
         return steps;
     }
 

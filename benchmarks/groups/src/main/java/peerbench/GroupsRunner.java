@@ -10,8 +10,8 @@ import java.util.Map;
 import java.util.stream.Stream;
 
 /**
- * Measures systems in turn, round by round, and prints medians. It ends with status 1 if a step of a node or a host has
- * failed, and with 2 if it does not understand what to do. That JRaft gives up is a result.
+ * Measures each system once per round and prints the medians. Exits with status 1 if a step of a node or a host failed,
+ * and with 2 if the arguments are invalid. A failed step of JRaft is recorded as a result, not as an error.
  */
 public final class GroupsRunner {
     private GroupsRunner() {}
@@ -31,7 +31,7 @@ public final class GroupsRunner {
                 default -> throw new IllegalArgumentException("run.sh takes build, run or table; see README.md");
             }
         } catch (IllegalArgumentException | NoSuchFileException e) {
-            System.err.println(e.getMessage() + (e instanceof NoSuchFileException ? " is not there" : ""));
+            System.err.println(e.getMessage() + (e instanceof NoSuchFileException ? " does not exist" : ""));
             System.exit(2);
         }
         GroupsTable.print(results.rows, System.out);

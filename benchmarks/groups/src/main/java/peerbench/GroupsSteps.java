@@ -21,7 +21,7 @@ import java.util.function.LongToDoubleFunction;
 import java.util.stream.DoubleStream;
 import java.util.stream.IntStream;
 
-/** Takes one cluster through the steps. Each puts what it has measured into a row. */
+/** Runs the benchmark steps on one cluster. Each step adds its measurements to a result row. */
 final class GroupsSteps {
     private static final double MIB = 1 << 20;
     private static final int NEWCOMER = Groups.Place.FOUNDERS + 1;
@@ -60,7 +60,10 @@ final class GroupsSteps {
         tally(row);
     }
 
-    /** Collects what has come of the calls since the last time, which a process must tell before it ends. */
+    /**
+     * Collects the outcomes of the requests since the last call. They are lost if a process exits before reporting
+     * them.
+     */
     private void tally(Map<String, String> row) throws Exception {
         List<Map<String, String>> tallies = cluster.askAll("tally");
         tallies.forEach(
@@ -119,12 +122,13 @@ final class GroupsSteps {
         put(row, "awake", system.isHost() ? awake : Double.NaN);
     }
 
-    /** Loads the first so many groups. */
+    /** Puts load on the first {@code groups} groups. */
     private void load(int groups, Map<String, String> row) throws Exception {
         double warmUp = plan.number("warmup") / (warm ? 4 : 1);
         warm = true;
         allow(warmUp + plan.number("measure"));
-        // Leaders move under load, so the load is dealt out anew now and then, and last shortly before it is measured.
+        // Leadership moves under load, so the load is redistributed periodically, the last time just before the
+        // measurement.
         double lead = Math.min(1, warmUp);
         for (double until = now() + warmUp - lead; now() < until; ) {
             begin(groups);
@@ -191,7 +195,8 @@ final class GroupsSteps {
 
     private void kill(Map<String, String> row) throws Exception {
         if (!system.isJRaft()) {
-            // A member that still executes its log after a restart would add that to the time of the election.
+            // Wait until every member has replayed its log after a restart. Otherwise the replay would count as
+            // election time.
             cluster.askAll("touch " + Numbers.join(all.stream()));
             tally(row);
         }
@@ -204,7 +209,7 @@ final class GroupsSteps {
         untilChosen(orphans);
         watch.stop(row);
         put(row, "groups", orphans.size());
-        // Those that have only lost a follower must go on too.
+        // The groups that only lost a follower must also make progress.
         untilChosen(all);
     }
 
@@ -225,7 +230,10 @@ final class GroupsSteps {
         put(row, "doubtful", ledger.doubtful());
     }
 
-    /** Has each group choose a command. Our members pass one on to their leader; with JRaft all three must try. */
+    /**
+     * Writes until each group has chosen a command. Multipaxos members forward commands to their leader. With JRaft,
+     * every process must try.
+     */
     private void untilChosen(List<Integer> groups) throws Exception {
         Set<Integer> left = new TreeSet<>(groups);
         int processes = cluster.ids().size();
@@ -242,7 +250,7 @@ final class GroupsSteps {
         }
     }
 
-    /** Tells which of the first so many groups each process leads. */
+    /** Returns, for each process, the groups that it leads among the first {@code groups} groups. */
     private List<List<Integer>> led(int groups) throws Exception {
         Set<Integer> taken = new HashSet<>();
         return cluster.askAll("led").stream()
@@ -278,7 +286,7 @@ final class GroupsSteps {
         TimeUnit.MICROSECONDS.sleep((long) (seconds * 1e6));
     }
 
-    /** Measures time, and what the cluster and the rest of the machine burn in it. */
+    /** Measures elapsed time, and the CPU time that the cluster and the rest of the machine use during it. */
     private final class Stopwatch {
         private final double own = cluster.cpuSeconds();
         private final double machine = Proc.machineCpuSeconds();

@@ -1,13 +1,13 @@
 package peerbench;
 
-/** Says what is measured: {@code node}, {@code host:groups=N} or {@code jraft:groups=N[,election=MILLIS]}. */
+/** The system under test: {@code node}, {@code host:groups=N} or {@code jraft:groups=N[,election=MILLIS]}. */
 record GroupsSystem(String text, String kind, int groups, int electionMillis) {
     private static final String NUMBER = "[1-9]\\d{0,5}";
 
     static GroupsSystem parse(String text) {
         if (!text.matches("node|host:groups=N|jraft:groups=N(,election=N)?".replace("N", NUMBER))) {
             throw new IllegalArgumentException(
-                    text + " is no system. There are node, host:groups=N and jraft:groups=N[,election=MILLIS]");
+                    text + " is not a valid system. Use node, host:groups=N or jraft:groups=N[,election=MILLIS]");
         }
         String[] parts = text.split("[:,]\\w+=");
         return new GroupsSystem(

@@ -16,7 +16,7 @@ import java.util.concurrent.atomic.AtomicLongArray;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/** Is one process of a cluster. It answers each line of its input with one line, as a {@link Proc} expects. */
+/** One process of a cluster. It responds to each input line with one output line, as {@link Proc} expects. */
 public final class GroupsWorker {
     private static final int COMMAND_BYTES = 128;
     private static final String OK = "ok=true";
@@ -35,7 +35,10 @@ public final class GroupsWorker {
         doubtful = new AtomicLongArray(system.groups());
     }
 
-    /** Takes the system, its id, all ports, its folder, and the MiB of resident memory at which it gives up. */
+    /**
+     * The arguments are the system, the process's id, all ports, its data directory and its resident memory limit in
+     * MiB.
+     */
     public static void main(String[] words) {
         try {
             watch(Long.parseLong(words[4]));
@@ -126,7 +129,9 @@ public final class GroupsWorker {
                 .sum();
     }
 
-    /** Writes once to each of these groups that takes a command here, and returns those that have chosen it. */
+    /**
+     * Writes once to each given group that accepts commands in this process. Returns the groups that chose the command.
+     */
     private Stream<Integer> touch(List<Integer> which) throws InterruptedException {
         Queue<Integer> chosen = new ConcurrentLinkedQueue<>();
         Semaphore room = new Semaphore(GroupsPlan.OUTSTANDING);
@@ -168,7 +173,7 @@ public final class GroupsWorker {
         load = null;
     }
 
-    /** Gives each command to the next of some groups. */
+    /** Distributes commands round-robin over the given groups. */
     private final class InTurn implements Client {
         private final int[] which;
         private int next;

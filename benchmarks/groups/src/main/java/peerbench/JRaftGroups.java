@@ -26,7 +26,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.stream.IntStream;
 
-/** Runs the groups on SOFAJRaft, with one RPC server and one set of timers. Each has a RocksDB log of its own. */
+/** Runs the groups on SOFAJRaft, with one RPC server and one set of timers. Each group has its own RocksDB log. */
 final class JRaftGroups implements Groups {
     private static final int OPENING_THREADS = 8;
 
@@ -40,11 +40,11 @@ final class JRaftGroups implements Groups {
         this.electionMillis = electionMillis;
         nodes = new Node[count];
         if (count > 1) {
-            // RocksDB would reserve some 70 MB of the disk for each group.
+            // By default, RocksDB preallocates about 70 MB of disk space per group.
             StorageOptionsFactory.registerRocksDBOptions(
                     RocksDBLogStorage.class,
                     StorageOptionsFactory.getDefaultRocksDBOptions().setAllowFAllocate(false));
-            // And it would fill megabytes of memory with Bloom filters for each.
+            // By default, RocksDB also uses megabytes of memory per group for Bloom filters.
             StorageOptionsFactory.registerRocksDBColumnFamilyOptions(
                     RocksDBLogStorage.class,
                     StorageOptionsFactory.getDefaultRocksDBColumnFamilyOptions().setMemtablePrefixBloomSizeRatio(0));
@@ -90,7 +90,8 @@ final class JRaftGroups implements Groups {
         options.getRaftOptions().setSyncMeta(true);
         options.getRaftOptions().setOpenStatistics(false);
         if (group > 0 && nodes.length >= 16) {
-            // Only the first group ever takes the whole load. The others need neither long rings nor many threads.
+            // Only the first group ever receives the full load. The others need neither large ring buffers nor many
+            // threads.
             options.getRaftOptions().setDisruptorBufferSize(1_024);
             options.setRpcProcessorThreadPoolSize(3);
         }

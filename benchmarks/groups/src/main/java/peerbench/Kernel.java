@@ -7,7 +7,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.stream.Stream;
 
-/** Reads what Linux knows of a process. What it does not tell is NaN. */
+/** Reads a process's statistics from Linux's /proc. A missing value is returned as NaN. */
 final class Kernel {
     static final String WATCHDOG = "bench-watchdog";
 
@@ -35,8 +35,8 @@ final class Kernel {
     }
 
     /**
-     * Tells how long each thread has run, but for the compilers and our watchdog. The time of a whole process is
-     * counted in ticks of 10 ms, which is too coarse for an idle one.
+     * Returns the CPU time of each thread, except the JIT compiler threads and the watchdog. The CPU time of a whole
+     * process is counted in ticks of 10 ms, which is too coarse for an idle process.
      */
     static Map<Path, Long> threadNanos(long pid) throws IOException {
         Map<Path, Long> nanos = new HashMap<>();

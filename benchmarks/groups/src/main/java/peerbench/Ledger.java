@@ -2,7 +2,7 @@ package peerbench;
 
 import java.util.Arrays;
 
-/** Knows for each group how many commands were acknowledged, and how many more may have been executed. */
+/** Tracks, for each group, how many commands were acknowledged and how many more may have been executed. */
 final class Ledger {
     private final long[] acknowledged;
     private final long[] doubtful;
@@ -21,7 +21,7 @@ final class Ledger {
         return Arrays.stream(doubtful).sum();
     }
 
-    /** Throws unless each group has executed what was acknowledged, and beyond that only what is in doubt. */
+    /** Throws unless each group has executed all acknowledged commands, plus at most those with an unknown outcome. */
     void check(long[] executed) {
         for (int group = 0; group < acknowledged.length; group++) {
             long surplus = executed[group] - acknowledged[group];

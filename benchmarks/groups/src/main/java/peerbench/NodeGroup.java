@@ -8,7 +8,7 @@ import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.storage.FileStorage;
 import dev.multipaxos.transport.netty.NettyTransport;
 
-/** The yardstick is the one group of a {@link PaxosNode}, which keeps no more of its log than a host does. */
+/** The baseline: the single group of a {@link PaxosNode}, configured to retain no more log than a host does. */
 final class NodeGroup implements Groups {
     private final PaxosNode<Bytes, Long> node;
 

@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Puts numbers into one word of a line between the processes, and takes them out again. */
+/** Encodes and decodes a list of numbers as one word of the line protocol between the processes. */
 final class Numbers {
     private Numbers() {}
 

@@ -10,9 +10,9 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * What a JVM has learned of a system in an earlier run: its classes, linked, and which of its methods are worth
- * compiling. The processes of a variant with {@code aot=true} begin with that. Needs Java 25 or later ({@code
- * WORKER_JAVA}).
+ * The JVM's ahead-of-time cache from a training run of a system: the linked classes, and profiles of the methods that
+ * are worth compiling. The processes of a variant with {@code aot=true} start from this cache. Requires Java 25 or
+ * later ({@code WORKER_JAVA}).
  */
 final class AotCache {
     private static final double TRAINING_SECONDS = 15;
@@ -21,21 +21,21 @@ final class AotCache {
     private final Path file;
 
     /**
-     * Belongs to a module that is built.
+     * Locates the cache of a module that has already been built.
      *
-     * @param module its folder
+     * @param module the module's directory
      */
     AotCache(Path module) {
         this.target = module.resolve("target");
         this.file = target.resolve("worker.aot");
     }
 
-    /** {@return what a JVM must be told: to use the cache, or to make it if there is none} */
+    /** {@return the JVM flags that use the cache, or that create it if it does not exist} */
     List<String> flags() throws IOException {
         return List.of((Files.exists(file) ? "-XX:AOTCache=" : "-XX:AOTCacheOutput=") + file, "-cp", jars());
     }
 
-    /** Classes in folders cannot be in a cache. */
+    /** Returns a class path of JARs only, because classes in directories cannot be cached. */
     private String jars() throws IOException {
         try (Stream<Path> own = Files.list(target);
                 Stream<Path> libraries = Files.list(target.resolve("lib"))) {
@@ -47,7 +47,7 @@ final class AotCache {
         }
     }
 
-    /** Makes it anew, by a run under load in one process. */
+    /** Recreates the cache by running the system under load in a single process. */
     static void train(Settings settings, Variant variant) throws Exception {
         Variant alone = new Variant(variant.text(), variant.peer(), variant.options(), "allinone");
         try (Cluster cluster = settings.cluster(alone)) {
@@ -58,7 +58,7 @@ final class AotCache {
             cluster.loader.tell("quit");
             cluster.loader.process.waitFor(60, TimeUnit.SECONDS);
             if (!Files.exists(cache.file)) {
-                throw new IOException("the JVM has made no " + cache.file + ": is it older than Java 25? " + cluster.log);
+                throw new IOException("the JVM did not create " + cache.file + " (Java 25 or later is required); see " + cluster.log);
             }
         }
     }

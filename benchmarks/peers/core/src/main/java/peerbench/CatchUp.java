@@ -6,11 +6,12 @@ import java.io.IOException;
 import java.util.Map;
 
 /**
- * {@code catchup}: a follower is killed under a load of so many commands a second, and started again on its directory
- * while the load goes on. How long it takes to have executed what the leader has, and what the clients notice of it.
+ * The {@code catchup} measurement. It kills a follower under a fixed-rate load and restarts it on its data directory
+ * while the load continues. It measures how long the follower takes to catch up with the leader, and the effect on the
+ * clients.
  */
 final class CatchUp extends Measurement {
-    /** A follower that knows all that the leader had chosen at its last heartbeat is as near as one can be. */
+    /** A follower counts as caught up if it lags by at most one heartbeat interval, since it cannot get any closer. */
     private static final double HEARTBEAT_SECONDS = 0.05;
 
     CatchUp(Settings settings, Results results) {
@@ -23,8 +24,7 @@ final class CatchUp extends Measurement {
             cluster.start(60);
             Proc leader = cluster.leader(10);
             if (variant.oneProcess() || !leader.isWorker() || executed(leader) < 0) {
-                System.out.println("LEFT OUT " + variant.text()
-                        + ": no follower that can be killed and tells what it has executed");
+                System.out.println("LEFT OUT " + variant.text() + ": needs a follower that can be killed and that reports its executed commands");
                 return;
             }
             int rate = (int) settings.number("rate", 25_000);
@@ -54,7 +54,7 @@ final class CatchUp extends Measurement {
         }
     }
 
-    /** What was answered since the last call, after so many seconds more. */
+    /** Waits for the given number of seconds, then returns the statistics of the responses since the previous call. */
     private static Map<String, String> stretch(Cluster cluster, double seconds) throws Exception {
         Thread.sleep((long) (seconds * 1e3));
         return cluster.loader.ask("stretch", 10);

@@ -6,8 +6,9 @@ import java.io.IOException;
 import java.util.Map;
 
 /**
- * {@code cold}: how fast processes are that have just started, beside how fast they become; then how fast the next
- * leader is after the first was killed. The load begins as soon as there is a leader, and never pauses.
+ * The {@code cold} measurement. It compares the throughput of newly started processes with their throughput after
+ * warm-up. It then kills the leader and measures the next leader's throughput. The load starts as soon as there is a
+ * leader and never pauses.
  */
 final class ColdStart extends Measurement {
     private static final String LOAD = "begin w512";
@@ -44,8 +45,8 @@ final class ColdStart extends Measurement {
     }
 
     /**
-     * What was answered from the last call until so many seconds after a moment: how many ({@code n}), or how many a
-     * second.
+     * Waits until {@code seconds} after {@code since}. Returns the number ({@code n}) or the rate ({@code ops}) of the
+     * responses since the previous call.
      */
     private static double answered(Cluster cluster, long since, double seconds, String key) throws Exception {
         long left = since + (long) (seconds * 1e9) - System.nanoTime();
@@ -54,14 +55,14 @@ final class ColdStart extends Measurement {
     }
 
     /**
-     * Kills the leader. How many commands a second the next one answers, from 2 to 5 seconds after its first; NaN if
-     * none comes.
+     * Kills the leader. Returns the next leader's commands per second, measured from 2 to 5 seconds after its first
+     * response, or NaN if no leader responds.
      */
     private double nextLeader(Cluster cluster) throws Exception {
         double window = settings.number("window", 20);
         cluster.leader(10).kill();
         boolean silent = cluster.variant.localLoad();
-        if (silent) { // the load has died with the leader
+        if (silent) { // The load generator ran in the killed process.
             try {
                 cluster.connect(window);
             } catch (IOException e) {
@@ -77,7 +78,7 @@ final class ColdStart extends Measurement {
                 answered(cluster, now, 2, "n");
                 return answered(cluster, now, 5, "ops");
             }
-            silent |= !answers; // until then the last answers of the old leader
+            silent |= !answers; // Responses before the first gap are still from the old leader.
         }
         return Double.NaN;
     }

@@ -8,12 +8,13 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The distance between the replicas of a variant with {@code rtt=MILLIS}. They know each other by names ({@link
- * Env#host}). In their processes these lead to a {@link Relay}, in that of the load to the replicas themselves.
+ * Simulates network delay between the replicas of a variant with {@code rtt=MILLIS}. The replicas address each other by
+ * host name ({@link Env#host}). In the replicas' processes, these names resolve to a {@link Relay}. In the load
+ * generator, they resolve directly to the replicas.
  */
 final class Distance {
     private static final String RELAY = "127.0.0.2";
-    private static final int PORTS = 2; // of each replica
+    private static final int PORTS = 2; // Per replica.
 
     private final Env env;
     private final Path replicasHosts;
@@ -34,12 +35,12 @@ final class Distance {
         return Files.write(env.dir().resolve(file), lines);
     }
 
-    /** What tells a JVM where the names lead. */
+    /** Returns the JVM flag that selects the hosts file. */
     String flag(boolean replica) {
         return "-Djdk.net.hosts.file=" + (replica ? replicasHosts : loadHosts);
     }
 
-    /** Starts the relay, and returns when it listens. */
+    /** Starts the relay and waits until it is listening. */
     Proc relay(Path log) throws Exception {
         List<String> command = new ArrayList<>(List.of(
                 System.getProperty("java.home") + "/bin/java",

@@ -4,7 +4,10 @@ import static peerbench.Results.put;
 
 import java.util.Map;
 
-/** {@code failover}: the leader's process is killed under a light load; the time without an acknowledged write. */
+/**
+ * The {@code failover} measurement. It kills the leader's process under a light load and measures the time until writes
+ * are acknowledged again.
+ */
 final class Failover extends Measurement {
     Failover(Settings settings, Results results) {
         super(settings, results);

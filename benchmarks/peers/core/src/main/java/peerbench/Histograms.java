@@ -11,11 +11,11 @@ import org.HdrHistogram.Histogram;
 import org.HdrHistogram.HistogramLogReader;
 import org.HdrHistogram.HistogramLogWriter;
 
-/** The histograms of a run: one log of the HdrHistogram format for each measurement, beside the results file. */
+/** Stores the latency histograms of a run next to the results file, as one HdrHistogram log per measurement. */
 final class Histograms {
     private Histograms() {}
 
-    /** Where the histogram of a row goes. */
+    /** Returns the path of a row's histogram. */
     static Path file(Path results, Map<String, String> row) {
         String name = String.join("_", row.get("variant"), row.get("payload"), row.get("step"), row.get("round"));
         String folder = results.getFileName().toString().replaceAll("\\.txt$", "") + "-histograms";
@@ -24,7 +24,7 @@ final class Histograms {
                 .resolve(name.replaceAll("[^A-Za-z0-9=.@_-]", "_") + ".hlog");
     }
 
-    /** Writes one; nowhere if the file is called "-". */
+    /** Writes a histogram, unless the file name is "-". */
     static void write(Histogram histogram, Path file) throws Exception {
         if (file.toString().equals("-")) {
             return;
@@ -38,7 +38,7 @@ final class Histograms {
         }
     }
 
-    /** Adds what a file holds; false if there is no such file. */
+    /** Adds the file's histograms to {@code into}. Returns false if the file does not exist. */
     static boolean add(Path file, Histogram into) {
         try (HistogramLogReader reader = new HistogramLogReader(new File(file.toString()))) {
             for (EncodableHistogram next; (next = reader.nextIntervalHistogram()) != null; ) {

@@ -13,14 +13,14 @@ abstract class Measurement {
         this.results = results;
     }
 
-    /** Brings up a cluster, measures it, records what it found, and leaves nothing behind. */
+    /** Starts a cluster, measures it, records the results and cleans up. */
     abstract void measure(Variant variant, int round) throws Exception;
 
-    /** The last round is over. */
+    /** Called after the last round. */
     void finish() throws Exception {}
 
     /**
-     * How long a cluster warms up: {@code warm=SECONDS} in a variant is for a system that takes long to reach its pace.
+     * Returns the warm-up time. A variant can extend it with {@code warm=SECONDS} for a system that warms up slowly.
      */
     double warmUpSeconds(Cluster cluster) {
         return Math.max(settings.number("warmup", 10), cluster.env.number("warm", 0));

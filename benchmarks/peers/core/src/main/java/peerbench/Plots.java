@@ -12,8 +12,8 @@ import java.util.TreeMap;
 import org.HdrHistogram.Histogram;
 
 /**
- * Draws, for each step and payload, the throughput of every system (median over the rounds, with the range) and its latency by
- * percentile (all rounds together), each as an SVG without scripts, fonts or links.
+ * Draws two charts for each step and payload size: every system's throughput (the median and range over the rounds) and
+ * its latency percentiles (all rounds combined). Each chart is an SVG without scripts, fonts or links.
  */
 final class Plots {
     private static final int WIDTH = 760;
@@ -28,7 +28,7 @@ final class Plots {
     };
 
     private final Map<String, Map<String, List<Map<String, String>>>> groups =
-            new TreeMap<>(); // step and payload, variant
+            new TreeMap<>(); // Keyed by step and payload, then by variant.
     private final Path directory;
 
     Plots(List<Map<String, String>> rows, Path directory) {
@@ -62,7 +62,7 @@ final class Plots {
                 .orElse(1);
         double scale = (WIDTH - LEFT - RIGHT) / most;
         int height = TOP + ROW * systems.size() + 12;
-        StringBuilder svg = begin(height, title + ": operations a second");
+        StringBuilder svg = begin(height, title + ": operations per second");
         int y = TOP;
         int number = 0;
         for (var system : systems.entrySet()) {

@@ -5,7 +5,8 @@ import static peerbench.Results.put;
 import java.util.Map;
 
 /**
- * {@code recovery}: fills the log, kills all replicas, starts them again; the time until the first acknowledged write.
+ * The {@code recovery} measurement. It fills the log, kills and restarts all replicas, and measures the time until the
+ * first acknowledged write.
  */
 final class Recovery extends Measurement {
     Recovery(Settings settings, Results results) {
@@ -20,7 +21,8 @@ final class Recovery extends Measurement {
             Map<String, String> fill = cluster.loader.ask("fill " + count + " 512", 900);
             cluster.killAll();
             long bytes = cluster.dataBytes();
-            // pause=SECONDS in a variant: some systems refuse to start while a dead predecessor still looks alive
+            // Some systems refuse to start while the killed process still looks alive. Their variants set
+            // pause=SECONDS.
             Thread.sleep(cluster.env.number("pause", 2) * 1000L);
             double millis = firstAckMillis(cluster, 300);
             Map<String, String> row = row(cluster, "recovery", round);

@@ -12,14 +12,15 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The distance between members: what arrives at a port of one address goes on to the same port of another, and back,
- * each byte so much later than it came. It takes no longer for more bytes, up to {@link #UNDERWAY_BYTES}. A process of
- * its own, which ends with its standard input.
+ * A TCP proxy that simulates network delay between members. It forwards connections from each port of one address to
+ * the same port of another, and delays every byte in both directions by a fixed time. Bandwidth is not limited as long
+ * as at most {@link #UNDERWAY_BYTES} are in flight. The relay is a separate process, which exits when its standard
+ * input is closed.
  *
- * <p>Arguments: the address to listen on, that of the members, the delay in microseconds, ports.
+ * <p>Arguments: the address to listen on, the members' address, the delay in microseconds, and the ports.
  */
 public final class Relay {
-    private static final int UNDERWAY_BYTES = 32 << 20; // in each direction of a connection
+    private static final int UNDERWAY_BYTES = 32 << 20; // Per direction of a connection.
     private static final int CHUNK_BYTES = 256 << 10;
     private static final long STARTING_NANOS = TimeUnit.SECONDS.toNanos(5);
 
@@ -40,7 +41,7 @@ public final class Relay {
         }
         System.out.println("@listening=true");
         while (System.in.read() >= 0) {
-            // nothing is said to it
+            // Discard the input and wait for its end.
         }
         Runtime.getRuntime().halt(0);
     }
@@ -56,7 +57,7 @@ public final class Relay {
                     try {
                         work.run();
                     } catch (IOException | InterruptedException e) {
-                        // a member has gone; the other side is told by the end of its connection
+                        // A member has disconnected. The other side notices when its own connection is closed.
                     }
                 },
                 name);
@@ -80,8 +81,8 @@ public final class Relay {
     }
 
     /**
-     * Tries for a while: a member may be starting, and whoever dials it takes it for started once it has this
-     * connection.
+     * Connects to a member, with retries. The member may still be starting, but its peer has already connected to the
+     * relay and assumes that the member is up.
      */
     private SocketChannel connect(int port) throws IOException, InterruptedException {
         long first = System.nanoTime();
@@ -97,10 +98,10 @@ public final class Relay {
         }
     }
 
-    /** Bytes, and when they are due; none at the end. */
+    /** Bytes and the time at which to forward them. An empty chunk marks the end of the stream. */
     private record Chunk(ByteBuffer bytes, long dueNanos) {}
 
-    /** Passes on what comes until the end of either connection, and then ends both. */
+    /** Forwards bytes until either connection is closed, and then closes both. */
     private void pass(ByteChannel from, ByteChannel to) throws IOException, InterruptedException {
         LinkedBlockingQueue<Chunk> underway = new LinkedBlockingQueue<>();
         Semaphore room = new Semaphore(UNDERWAY_BYTES);
@@ -116,7 +117,7 @@ public final class Relay {
                 room.release(size);
             }
         } finally {
-            room.release(UNDERWAY_BYTES); // whoever reads must not wait for ever
+            room.release(UNDERWAY_BYTES); // Unblock the reader thread.
         }
     }
 

@@ -11,9 +11,9 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.stream.Collectors;
 
-/** What was measured: a row for each measurement, which is a line of key=value pairs in a file. */
+/** The results: one row per measurement, stored in a file as one line of key=value pairs. */
 final class Results {
-    /** Where a row that was read from a file has its histogram, if it has one. */
+    /** The key of the histogram's path in a row that was read from a file. The histogram file may not exist. */
     static final String HISTOGRAM = "histogram";
 
     final List<Map<String, String>> rows = new ArrayList<>();
@@ -31,13 +31,13 @@ final class Results {
     private static Map<String, String> parse(String line) {
         Map<String, String> row = new LinkedHashMap<>();
         for (String pair : line.split(" ")) {
-            int eq = pair.indexOf('='); // the value may hold another one (settings), the key never does
+            int eq = pair.indexOf('='); // A value may contain '=' (variant options), but a key never does.
             row.put(pair.substring(0, eq), pair.substring(eq + 1));
         }
         return row;
     }
 
-    /** Keeps a row, and appends it to a file at once: what comes later may fail. */
+    /** Adds a row and appends it to the file immediately, so that it survives the failure of a later measurement. */
     void record(Map<String, String> row, Path file) throws IOException {
         rows.add(row);
         String line = row.entrySet().stream()

@@ -10,9 +10,10 @@ import org.HdrHistogram.Histogram;
 import org.HdrHistogram.Recorder;
 
 /**
- * A load that a thread of its own submits until it is stopped: so many requests outstanding, or so many a second. It
- * tells of each stretch of time what was answered in it. In an open loop each request is timed from when it was due,
- * not from when it could be sent: a system that stalls is charged for all that waits.
+ * A load that a dedicated thread submits until it is stopped, with either a fixed number of outstanding requests
+ * (closed loop) or a fixed rate (open loop). It reports the responses per time interval. In an open loop, latency is
+ * measured from when a request was due, not from when it could be sent, so a stall counts against all the requests that
+ * it delays.
  */
 final class RunningLoad {
     private static final long LONGEST_NANOS = TimeUnit.SECONDS.toNanos(60);
@@ -30,7 +31,7 @@ final class RunningLoad {
     private volatile boolean stopped;
     private long since;
 
-    /** What was answered in a stretch of time, and how many requests have failed since the load began. */
+    /** The latencies of the responses in one interval, and the number of failed requests since the load started. */
     record Stretch(double seconds, Histogram answered, long errors) {
         @Override
         public String toString() {
@@ -67,7 +68,7 @@ final class RunningLoad {
             }
             if (errors.get() > failed) {
                 failed = errors.get();
-                LockSupport.parkNanos(REFUSED_NANOS); // or refusals would take the processors from the cluster
+                LockSupport.parkNanos(REFUSED_NANOS); // Back off, or rejected requests would starve the cluster of CPU.
             }
             if (!acquire()) {
                 return;
@@ -87,7 +88,7 @@ final class RunningLoad {
         }
     }
 
-    /** False if the load was stopped while a system answered nothing. */
+    /** Waits until another request may be outstanding. Returns false if the load is stopped during the wait. */
     private boolean acquire() {
         try {
             while (!slots.tryAcquire(100, TimeUnit.MILLISECONDS)) {
@@ -124,7 +125,7 @@ final class RunningLoad {
         }
     }
 
-    /** Lets it run for so long; shorter if the system has no such requests. */
+    /** Lets the load run for the given time. Throws early if the system does not support this kind of request. */
     void run(double seconds) throws InterruptedException {
         thread.join(Math.max(1, (long) (seconds * 1e3)));
         if (unsupported != null) {
@@ -132,7 +133,7 @@ final class RunningLoad {
         }
     }
 
-    /** What was answered since the last call, or since the load began. One thread calls this. */
+    /** Returns the statistics since the previous call, or since the load started. Only one thread may call this. */
     Stretch stretch() {
         Histogram answered = recorder.getIntervalHistogram();
         long now = System.nanoTime();
@@ -141,7 +142,7 @@ final class RunningLoad {
         return new Stretch(seconds, answered, errors.get());
     }
 
-    /** Submits no more, and waits for the answers; false if some did not come. */
+    /** Stops submitting and waits for the outstanding responses. Returns false if some did not arrive. */
     boolean stop() throws InterruptedException {
         stopped = true;
         thread.join();

@@ -5,7 +5,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
 
-/** What the command line says with {@code --key=value}, and where things are. */
+/** The {@code --key=value} options of the command line, and the paths of the modules, data and results. */
 final class Settings {
     private final Map<String, String> given;
     private final Path base = Path.of(System.getProperty("base")).toAbsolutePath();
@@ -28,12 +28,12 @@ final class Settings {
         return Double.parseDouble(text(key, Double.toString(otherwise)));
     }
 
-    /** A cluster that is not started yet. */
+    /** Creates a cluster without starting it. */
     Cluster cluster(Variant variant) throws Exception {
         return cluster(variant, (int) number("payload", 128));
     }
 
-    /** One for commands of up to so many bytes. */
+    /** Creates a cluster for commands of up to {@code payload} bytes. */
     Cluster cluster(Variant variant, int payload) throws Exception {
         return new Cluster(variant, base, data, payload);
     }

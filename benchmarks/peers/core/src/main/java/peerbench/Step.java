@@ -1,8 +1,8 @@
 package peerbench;
 
 /**
- * What a load does: {@code w512} writes with 512 outstanding, {@code r64} linearizable reads with 64 outstanding, {@code o50000}
- * 50,000 writes a second however the system fares.
+ * A workload: {@code w512} is writes with 512 outstanding, {@code r64} is linearizable reads with 64 outstanding, and
+ * {@code o50000} is an open loop of 50,000 writes per second, regardless of how fast the system responds.
  */
 record Step(Kind kind, int number) {
     enum Kind {
@@ -25,12 +25,17 @@ record Step(Kind kind, int number) {
         return kind == Kind.OPEN_WRITES;
     }
 
-    /** How many requests may be outstanding: for an open loop a bound only, beyond which they wait, and their wait counts. */
+    /**
+     * Returns the maximum number of outstanding requests. In an open loop this is only a cap: further requests wait,
+     * and the wait counts towards their latency.
+     */
     int outstanding() {
         return isOpen() ? 10_000 : number;
     }
 
-    /** When the request of this number, from 0, is due in an open loop, in nanoseconds from the first. */
+    /**
+     * Returns when the given request (numbered from 0) is due in an open loop, in nanoseconds after the first request.
+     */
     long dueNanos(long request) {
         return (long) (request * (1e9 / number));
     }

@@ -5,9 +5,9 @@ import static peerbench.Results.put;
 import java.util.HashMap;
 import java.util.Map;
 
-/** {@code load}: throughput, latency and what they cost, step by step on one cluster. */
+/** The {@code load} measurement: the throughput, latency and resource usage of each step, on one cluster. */
 final class Steps extends Measurement {
-    /** With {@code --together}: the clusters, which stay from round to round. */
+    /** The clusters that keep running between rounds, with {@code --together}. */
     private final Map<Variant, Cluster> running = new HashMap<>();
 
     Steps(Settings settings, Results results) {
@@ -31,12 +31,14 @@ final class Steps extends Measurement {
             warmUp(cluster);
         }
         if (variant.localLoad()) {
-            cluster.connect(60); // the leader may be another one by now
+            cluster.connect(60); // The leader may have changed.
         }
         steps(cluster, settings.number("settle", 3), round);
     }
 
-    /** Each step may be the first to reach some code, so each is warmed: the first for the whole time. */
+    /**
+     * Warms up every step, because each may run code that the others do not. Only the first gets the full warm-up time.
+     */
     private void warmUp(Cluster cluster) throws Exception {
         double warm = warmUpSeconds(cluster);
         for (String step : steps()) {
@@ -78,7 +80,7 @@ final class Steps extends Measurement {
             if (Step.parse(step).kind() != Step.Kind.READS) {
                 throw e;
             }
-            // not every system has them
+            // Not every system supports reads.
             System.out.println("FAILED " + cluster.variant.text() + " " + step + ": " + e.getMessage());
             return;
         }
@@ -99,8 +101,8 @@ final class Steps extends Measurement {
 
     private record Sample(long nanos, double cpu, double clientCpu, double machineCpu, double allocated, Disk disk) {
         /**
-         * The loader is busy and cannot be asked: what it has allocated came with its note, and counts if it is a
-         * replica.
+         * Takes a sample. The load generator is busy and cannot be queried, so it sends its allocated bytes with its
+         * note. They count only if its process is also a replica.
          */
         static Sample take(Cluster c, double loaderAllocated) {
             double allocated = c.replicas.stream()

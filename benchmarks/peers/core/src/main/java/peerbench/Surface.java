@@ -12,9 +12,9 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * What a {@link Sweep} found for one variant: commands a second, a line for each size and a column for each number of
- * open calls. More of them should never make a system slower: a cell says so when they did, and when there were
- * elections or errors.
+ * The table of a {@link Sweep}'s results for one variant: commands per second, with a row for each command size and a
+ * column for each number of outstanding requests. More outstanding requests should never reduce throughput. A cell is
+ * marked if they did, or if there were elections or errors.
  */
 final class Surface {
     private static final double LOSS = 0.1;
@@ -23,7 +23,7 @@ final class Surface {
 
     private final String variant;
     private final Map<Integer, Map<String, List<Map<String, String>>>> cells =
-            new TreeMap<>(); // by size, by open calls
+            new TreeMap<>(); // Keyed by size, then by outstanding requests.
 
     Surface(String variant) {
         this.variant = variant;
@@ -41,7 +41,7 @@ final class Surface {
                 .distinct()
                 .sorted(FEW_FIRST)
                 .toList();
-        out.printf("%n%s: commands a second%n%n", variant);
+        out.printf("%n%s: commands per second%n%n", variant);
         out.println("| B | " + String.join(" open | ", columns) + " |");
         out.println("|---|" + "---|".repeat(columns.size()));
         cells.forEach((size, line) -> {

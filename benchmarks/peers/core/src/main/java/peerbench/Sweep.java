@@ -4,10 +4,11 @@ import java.util.Arrays;
 import java.util.Map;
 
 /**
- * {@code sweep}: writes of many sizes, each with few and with many of them open; {@link Surface} shows what came of it.
+ * The {@code sweep} measurement: writes of various sizes, each with various numbers of outstanding requests. {@link
+ * Surface} prints the results.
  */
 final class Sweep extends Measurement {
-    /** As many open calls as the system takes. */
+    /** Stands for the maximum number of outstanding requests that the system accepts. */
     static final String LIMIT = "limit";
 
     Sweep(Settings settings, Results results) {
@@ -27,7 +28,7 @@ final class Sweep extends Measurement {
                 warmUp(cluster, payloads[next]);
                 boolean well = true;
                 while (well
-                        && next < payloads.length) { // a size that it did not bear costs the next one another cluster
+                        && next < payloads.length) { // If a size fails, the next size gets a new cluster.
                     well = isMeasured(cluster, payloads[next++], round);
                 }
             }
@@ -55,12 +56,12 @@ final class Sweep extends Measurement {
 
     private void cell(Cluster cluster, int payload, String open, int round) throws Exception {
         if (cluster.variant.localLoad()) {
-            cluster.connect(60); // the leader may be another one by now
+            cluster.connect(60); // The leader may have changed.
         }
         int most = openMax(cluster, payload);
         int outstanding = open.equals(LIMIT) ? most : Integer.parseInt(open);
         if (outstanding > most) {
-            return; // nothing but refusals would be measured
+            return; // This would measure only rejections.
         }
         double settle = settings.number("settle", 1);
         double measure = settings.number("measure", 3);
@@ -75,7 +76,7 @@ final class Sweep extends Measurement {
         record(row);
     }
 
-    /** Has the load use commands of this size from now on. */
+    /** Switches the load to commands of this size, and returns how many of them may be outstanding. */
     private static int openMax(Cluster cluster, int payload) throws Exception {
         return Integer.parseInt(cluster.loader.ask("payload " + payload, 10).get("openmax"));
     }

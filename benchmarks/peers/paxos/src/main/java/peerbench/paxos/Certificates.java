@@ -6,7 +6,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The certificates of a cluster and its client, made with {@code openssl} as our guide tells. */
+/** Creates the certificates of a cluster and its client with {@code openssl}, as the guide describes. */
 final class Certificates {
     private static final List<String> NEW_KEY =
             List.of("openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes");

@@ -32,14 +32,23 @@ import peerbench.Peer;
 import peerbench.Replica;
 
 /**
- * Our own library: as an application uses it, with its defaults. A remote write goes through {@link PaxosClient} and a
- * session, a local one through {@link PaxosNode#propose} on the leader; every acknowledged write is forced to disk on a
- * majority. Options: {@code lan=true} uses {@link Timing#lan}, {@code shared=false} gives protocol and connections a
- * thread each, {@code loop=true} forces the journal on the thread of the protocol, {@code lease=true} reads by lease,
- * {@code proved=true} keeps no more of the log than a member does that has once restored a snapshot, {@code tls=true}
- * encrypts all connections, {@code read=quorum}, {@code age} (at most a second old), {@code bookmark} or {@code local}
- * reads so, {@code replicas=5} starts so many, {@code metrics=true} measures for Prometheus, {@code codec=own}
- * decodes commands with a codec of the application's, which the leader has to run on another thread.
+ * Runs this library with its defaults, as an application would. A remote write uses {@link PaxosClient} and a session.
+ * A local write calls {@link PaxosNode#propose} on the leader. Every acknowledged write is fsynced on a majority. The
+ * options are:
+ *
+ * <ul>
+ * <li>{@code lan=true} uses {@link Timing#lan}.
+ * <li>{@code shared=false} runs the protocol and the connections on separate threads.
+ * <li>{@code loop=true} fsyncs the journal on the protocol thread.
+ * <li>{@code lease=true} uses lease reads.
+ * <li>{@code proved=true} retains only as much log as a member that has verified a snapshot by restoring it.
+ * <li>{@code tls=true} encrypts all connections.
+ * <li>{@code read} sets the freshness of reads: {@code quorum}, {@code age} (at most one second old), {@code bookmark}
+ *     or {@code local}.
+ * <li>{@code replicas=5} sets the number of replicas.
+ * <li>{@code metrics=true} records Prometheus metrics.
+ * <li>{@code codec=own} decodes commands with an application codec, which the leader must run on another thread.
+ * </ul>
  */
 public final class PaxosPeer implements Peer {
     private static final int CLIENT_CALLS = 1 << 14;
@@ -142,7 +151,7 @@ public final class PaxosPeer implements Peer {
         }
         PaxosClient<Bytes, Long> client = builder.start();
         Freshness freshness = freshness(env);
-        client.propose(Bytes.utf8("first")).join(); // served from here on
+        client.propose(Bytes.utf8("first")).join(); // Wait until the cluster serves this client.
         return new Client() {
             @Override
             public void write(byte[] command, Done done) {
@@ -155,8 +164,8 @@ public final class PaxosPeer implements Peer {
             }
 
             /**
-             * Its own bounds, or what a member lets one client have waiting: a quarter of all, with a head for each
-             * command.
+             * Returns the client's own limit, or a member's limit per client if that is reached first. A member allows
+             * one client a quarter of its pending bytes, including a header for each command.
              */
             @Override
             public int openMax(int payload) {
@@ -164,7 +173,7 @@ public final class PaxosPeer implements Peer {
                 int own = Math.min(CLIENT_CALLS, CLIENT_BYTES / payload);
                 return waiting < Limits.SESSION_WINDOW
                         ? (int) Math.min(own, waiting)
-                        : own; // no more than that are sent
+                        : own; // The client sends at most one session window at a time.
             }
 
             @Override
