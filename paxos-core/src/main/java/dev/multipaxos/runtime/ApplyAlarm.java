@@ -11,7 +11,7 @@ import dev.multipaxos.wire.FoundingRecord;
  */
 final class ApplyAlarm {
 
-    /** The number of executed slots that the protocol may be unaware of, if its ring is much larger. */
+    /** The number of executed slots that may go unreported to the protocol. A small ring lowers this limit. */
     private static final int FEW_SLOTS = 8;
 
     private final LoopParts parts;

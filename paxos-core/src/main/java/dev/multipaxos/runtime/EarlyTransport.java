@@ -8,8 +8,8 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A transport that runs before its node does: a node that joins has to ask somebody before it can open its storage. Who comes meanwhile is sent
- * away for the moment.
+ * A transport that starts before its node, because a joining node must query the seeds before it can open its storage.
+ * Incoming connections are refused until the node has started.
  */
 final class EarlyTransport implements Transport {
 
@@ -18,9 +18,8 @@ final class EarlyTransport implements Transport {
     private final Door door;
 
     /**
-     * Starts a transport.
-     *
-     * @throws IOException as {@link Transport#start}; then there is nothing to close
+     * Starts the underlying transport.
+     * @throws IOException if {@link Transport#start} fails; the caller then need not close the transport
      */
     EarlyTransport(Transport transport, String bind, int frameBytesMax) throws IOException {
         this.transport = transport;
@@ -94,7 +93,7 @@ final class EarlyTransport implements Transport {
         return transport.toString();
     }
 
-    /** Whoever comes before the node is there is refused; then everything goes to the node. */
+    /** Refuses connections until the node has started, and then forwards all events to the node. */
     private static final class Door implements Receiver {
         private final String bind;
         private volatile @Nullable Receiver receiver;
@@ -106,7 +105,7 @@ final class EarlyTransport implements Transport {
         private Receiver receiver() {
             Receiver now = receiver;
             if (now == null) {
-                throw new IllegalStateException("nobody was let in yet");
+                throw new IllegalStateException("no connection has been accepted yet");
             }
             return now;
         }

@@ -26,24 +26,25 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The one thread that owns the protocol. A turn takes everything that has arrived, lets it happen, and pushes once: one hand-over
- * to the disk, one to the state machine, one flush to the network, whatever the number of commands.
+ * The single thread that owns the protocol state. Each turn drains the mailbox, processes the events and flushes the
+ * output once: one handoff to the journal, one to the state machine and one network flush, regardless of the number of
+ * commands.
  */
 final class EventLoop implements Job {
     private static final Input TICK = new Input.Tick();
 
-    /** Deadlines are looked at, and lost answers asked for again, once in so many nanoseconds. */
+    /** The interval for checking deadlines and retrying requests whose responses were lost. */
     private static final long SWEEP_NANOS = 20_000_000;
 
-    /** What it is a part of. */
+    /** Callbacks to the node that contains this loop. */
     interface Host {
-        /** Some time has passed: less than a second. */
+        /** Runs the node's periodic checks. Called more than once per second. */
         void look(long nowNanos);
 
-        /** The loop's last act, whatever ended it. */
+        /** Called last when the loop ends, for any reason. */
         void loopEnded();
 
-        /** {@return what the node looks like} */
+        /** {@return the node's current status} */
         NodeStatus status();
 
         /** Starts {@link dev.multipaxos.PaxosNode#finishKeyRotation}. */
@@ -57,7 +58,7 @@ final class EventLoop implements Job {
     private final Mailbox<Inbox> mailbox;
     private final TimeSource time;
     private final TurnClock clock;
-    private final BooleanSupplier mayAskMembers = this::mayAskMembers; // one for all turns
+    private final BooleanSupplier mayAskMembers = this::mayAskMembers; // allocated once, not per turn
     private final LeaseClock lease;
     private final Leadership leadership;
     private final Intake intake;
@@ -78,21 +79,16 @@ final class EventLoop implements Job {
     private final Host host;
 
     private volatile boolean stopping;
-    private volatile @Nullable Thread thread; // that takes the turns
+    private volatile @Nullable Thread thread; // the thread that runs the turns
     private long tickedNanos;
     private long sweptNanos;
     private long executedTold;
     private boolean mayHaveCalls;
 
     /**
-     * Begins.
-     *
-     * @param settings the node's
-     * @param identity who it is
-     * @param parts what it works with
-     * @param time the clocks
-     * @param lease the clock of the leases
-     * @param host the node that it is a part of
+     * Creates the loop.
+     * @param lease the clock that measures leases
+     * @param host the node that contains this loop
      */
     EventLoop(
             NodeSettings<?, ?> settings,
@@ -164,7 +160,7 @@ final class EventLoop implements Job {
         return tickedNanos + tickNanos;
     }
 
-    /** Lets everything happen that has arrived, and what is due. */
+    /** Processes all pending events and runs the work that is due. */
     void turn() {
         if (thread == null) {
             thread = Thread.currentThread();
@@ -176,7 +172,7 @@ final class EventLoop implements Job {
         alarm.set(executedTold);
     }
 
-    /** Takes a turn of a hosted node in which so many ticks pass, perhaps none, and deadlines are looked at. */
+    /** Runs a turn of a hosted node that advances the given number of ticks, possibly zero, and checks deadlines. */
     void visit(int ticks) {
         takeMail(false);
         lookAround();
@@ -187,8 +183,8 @@ final class EventLoop implements Job {
     }
 
     /**
-     * Takes a turn of a hosted node that leaves to the next visit whatever can wait. Of thousands of nodes none is in
-     * the processor's cache, so each part that a turn looks at costs more than the protocol does.
+     * Runs a turn of a hosted node and defers all non-urgent work to the next visit. With thousands of nodes, their
+     * data is not in the CPU cache, so each component that a turn touches costs more than the protocol itself.
      */
     void briefTurn(boolean isCrowded) {
         mayHaveCalls |= takeMail(false);
@@ -209,7 +205,10 @@ final class EventLoop implements Job {
         parts.storage().handOver();
     }
 
-    /** {@return whether a command or a read waits for the loop to do something; what a leader has proposed does not} */
+    /**
+     * {@return whether a command or read needs action from the loop} Commands that this leader has already proposed do
+     * not count.
+     */
     private boolean hasCalls() {
         boolean proposes = leadership.isLeading()
                 ? parts.proposals().hasUnsent()
@@ -222,16 +221,17 @@ final class EventLoop implements Job {
         return mayHaveCalls;
     }
 
-    /** {@return whether there was other mail than messages of the protocol} */
+    /** Delivers all pending events, and returns whether any of them was not a protocol message. */
     private boolean takeMail(boolean hasLeases) {
         clock.begin();
         mailbox.heed();
-        // This is read before the mail is taken. Whoever restores a snapshot sends Installed before its slot shows
-        // here, so the core hears of the snapshot no later than that its slots are executed.
+        // Read this before draining the mailbox. The thread that restores a snapshot sends Installed before it
+        // publishes the snapshot's slot, so the core never learns that those slots are executed before it learns of the
+        // snapshot.
         long executed = parts.apply().executedUpTo();
         List<Mail<? super Inbox>> arrived = mailbox.drain();
         if (hasLeases) {
-            noticeTime(); // behind the arrival of all mail
+            noticeTime(); // the time must be read after all these events have arrived
         }
         boolean hasOthers = false;
         for (Mail<? super Inbox> mail : arrived) {
@@ -256,10 +256,10 @@ final class EventLoop implements Job {
         leadership.notice();
         leadership.handOvers().notice();
         submit();
-        lease.heldUntil(replica.leaseUntil()); // before a promise leaves that ends it
+        lease.heldUntil(replica.leaseUntil()); // publish before sending a promise that ends the lease
         OutOfLine.run(driver::endTurn);
         leadership.notice();
-        while (submit()) { // what became durable has made room
+        while (submit()) { // records that became durable have freed capacity
             OutOfLine.run(driver::endTurn);
         }
         lease.heldUntil(replica.leaseUntil());
@@ -275,7 +275,7 @@ final class EventLoop implements Job {
         }
     }
 
-    /** Hands over what this turn has for others. The journal comes last, since the loop may write here itself. */
+    /** Passes this turn's output to the other threads. The journal is last, because the loop may write it itself. */
     private void push() {
         parts.apply().handOver();
         parts.check().handOver();
@@ -284,8 +284,8 @@ final class EventLoop implements Job {
     }
 
     /**
-     * A storage that may not vote yet cannot speak for what was acknowledged; an earlier version does not know the
-     * question.
+     * Returns whether reads may query the members directly. A storage that may not vote yet cannot vouch for
+     * acknowledged writes, and earlier versions do not support the request.
      */
     private boolean mayAskMembers() {
         return mayRunProtocol()
@@ -312,8 +312,8 @@ final class EventLoop implements Job {
     }
 
     /**
-     * Ticks that were missed in a pause are made up for, but never so many at once that a node that was merely slow takes a live
-     * leader for dead before it has read its mail.
+     * Runs the ticks that are due. Ticks that were missed during a pause are caught up only up to a limit. Otherwise a
+     * slow node could consider a live leader dead before it has read the leader's messages.
      */
     private void tick() {
         long nowNanos = clock.nowNanos();
@@ -341,7 +341,7 @@ final class EventLoop implements Job {
         leadership.publish();
     }
 
-    /** Does that part of a sweep which no host does for all of its groups together. */
+    /** Runs the periodic work that is specific to one group. A host does the rest once for all its groups. */
     private void sweepGroup(long nowNanos) {
         expireCalls(nowNanos);
         parts.apply().hurry();
@@ -363,18 +363,18 @@ final class EventLoop implements Job {
         host.look(nowNanos);
     }
 
-    /** Ends the calls whose deadline has passed, while the loop waits for the disk and cannot do so itself. */
+    /** Expires overdue calls while the loop is blocked on the disk and cannot expire them itself. */
     void expireCalls() {
         long nowNanos = time.nanoTime();
         expireCalls(nowNanos);
         for (Mail<? super Inbox> mail : mailbox.waiting()) {
             if (mail instanceof Call<?> call
-                    && !(call instanceof SnapshotCall) // which has no deadline
+                    && !(call instanceof SnapshotCall) // a snapshot call has no deadline
                     && call.deadlineNanos() - nowNanos <= 0) {
                 call.expire();
             }
         }
-        mailbox.forget(mail -> mail instanceof Call<?> call && call.isOver()); // others have its room now
+        mailbox.forget(mail -> mail instanceof Call<?> call && call.isOver()); // their budget has been released
     }
 
     private void expireCalls(long nowNanos) {
@@ -385,61 +385,61 @@ final class EventLoop implements Job {
         leadership.handOvers().sweep(nowNanos);
     }
 
-    // ---- the end
+    // ---- shutdown
 
-    /** {@return whether no further turn is to be taken} */
+    /** {@return whether the loop must not run another turn} */
     boolean isStopping() {
         return stopping;
     }
 
-    /** {@return whether the calling thread is the one that takes the turns} */
+    /** {@return whether the calling thread runs the turns} */
     boolean isOnThread() {
         return Thread.currentThread() == thread;
     }
 
-    /** Ends the thread after this turn. Any thread. */
+    /** Stops the loop after the current turn. Any thread may call this. */
     void finish() {
         stopping = true;
         mailbox.poke();
     }
 
-    /** Ends every call. This thread's, at its end. */
+    /** Fails all pending calls. Called on the loop's thread when the loop ends. */
     void failAll(Ending ending) {
         parts.proposals().failAll(ending);
         parts.reads().failAll(ending);
         leadership.handOvers().failAll(ending);
         parts.snapshots().failAll(ending);
         changes.failAll(ending.exception(false));
-        for (Mail<? super Inbox> mail : mailbox.close()) { // those among them that were delivered are over by now
+        for (Mail<? super Inbox> mail : mailbox.close()) { // calls that were already delivered have been failed above
             if (mail instanceof Call<?> call) {
                 call.fail(ending.exception(false));
             }
         }
     }
 
-    // ---- what others may see; any thread
+    // ---- status, readable from any thread
 
-    /** {@return whether it would answer a read now without asking anybody} */
+    /** {@return whether this node can currently serve a read without contacting other members} */
     boolean holdsLease() {
         return lease.isHeld();
     }
 
-    /** {@return whether the protocol runs, or the other founders must know this storage first} */
+    /** {@return whether the protocol runs} It starts after the other initial members have confirmed this storage. */
     boolean isConfirmed() {
         return parts.founding().isOver();
     }
 
-    /** {@return the founders who keep this node from voting, ascending} */
+    /** {@return the initial members whose confirmation this node needs before it may vote, ascending} */
     List<Integer> awaitedFounders() {
         return parts.founding().awaited();
     }
 
-    /** {@return what the protocol looks like} */
+    /** {@return the last published protocol state} */
     Leadership.View view() {
         return leadership.view();
     }
 
-    /** {@return for how long the state machine has finished nothing that waits for it} */
+    /** {@return how long the state machine has had pending work without making progress} */
     Duration executing() {
         return execution.lasts(time.nanoTime());
     }
@@ -449,12 +449,12 @@ final class EventLoop implements Job {
         return frames.refused();
     }
 
-    /** {@return which snapshots there are, and what becomes of them} */
+    /** {@return the component that manages this node's snapshots} */
     Snapshots snapshots() {
         return parts.snapshots();
     }
 
-    /** {@return what it works with} */
+    /** {@return the components that the loop uses} */
     LoopParts parts() {
         return parts;
     }

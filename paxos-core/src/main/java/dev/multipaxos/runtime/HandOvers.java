@@ -21,7 +21,7 @@ final class HandOvers {
     /** A request from the local application. */
     private static final class Wish {
         private final HandOverCall call;
-        private int from; // the leader when the request was first examined; 0 until one is known
+        private int from; // the leader when the request was first checked; 0 until a leader is known
         private boolean asked;
 
         Wish(HandOverCall call) {
@@ -123,13 +123,14 @@ final class HandOvers {
         List<Integer> unable = unable();
         return unable.contains(to)
                 ? cannot(unable)
-                : "node " + self + " goes on to lead, as something was not chosen in time, or the other members"
-                        + " did not answer or are too far behind";
+                : "node " + self + " remains the leader: a pending value was not chosen in time, or the other members"
+                        + " did not respond or are too far behind";
     }
 
     private static String cannot(List<Integer> unable) {
         return "nodes " + unable
-                + " cannot be reached, are witnesses, or run an earlier version of the library, which cannot lead so";
+                + " cannot take over: they cannot be reached, are witnesses, or run an earlier version of the"
+                + " library without leadership transfer";
     }
 
     /** {@return the other members that cannot take over} */
@@ -142,7 +143,7 @@ final class HandOvers {
     /** Starts a transfer on this leader. Returns null on success, otherwise the reason why it cannot start. */
     private @Nullable String begin(int to) {
         if (to != 0 && !replica.register().members().contains(to)) {
-            return "node " + to + " is no member";
+            return "node " + to + " is not a member";
         }
         List<Integer> unable = unable();
         parts.driver().handle(new Input.HandOver(to, unable));
@@ -154,9 +155,9 @@ final class HandOvers {
 
     private @Nullable String ask(int leader, Wish wish) {
         if (!canTakeOver(leader)) {
-            return "node " + leader + " leads, and cannot be reached, or runs an earlier version of the library";
+            return "the leader, node " + leader + ", cannot be reached or runs an earlier version of the library";
         }
-        // retried in the next turn if not sent
+        // If the request cannot be sent, it is retried in the next turn.
         wish.asked = parts.outbox().send(leader, new Edge.HandOver(wish.call.to()));
         return null;
     }

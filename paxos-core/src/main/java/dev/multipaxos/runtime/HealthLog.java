@@ -10,21 +10,21 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * Says in the log why a node does not do its work: once that has lasted for a while, and then once a minute. It also
- * logs the warnings about certificates and keys, when they appear and then once an hour. Owned by the event loop.
+ * Logs why a node is not ready: first after a grace period, and then once a minute. It also logs warnings about
+ * certificates and keys, when they appear and then once an hour. Owned by the event loop.
  */
 final class HealthLog {
     private static final Logger LOG = NodeLog.of(HealthLog.class);
 
     private static final long LOOK_NANOS = 1_000_000_000;
-    private static final long PATIENCE_NANOS = 10 * LOOK_NANOS; // an election, a start, a snapshot
+    private static final long PATIENCE_NANOS = 10 * LOOK_NANOS; // long enough for an election, a start or a snapshot
     private static final long AGAIN_NANOS = 60 * LOOK_NANOS;
     private static final long WARN_AGAIN_NANOS = 60 * AGAIN_NANOS;
 
     private final int node;
     private final Supplier<NodeHealth> health;
     private long lookedNanos;
-    private long saidNanos; // when it complained last, or there was no reason to
+    private long saidNanos; // the time of the last warning, or of the last check that needed none
     private boolean hasComplained;
     private Set<NodeHealth.Reason> warnedOf = Set.of();
     private long warnedNanos;
@@ -36,7 +36,7 @@ final class HealthLog {
         this.saidNanos = nowNanos;
     }
 
-    /** Looks, if it is time. */
+    /** Checks the node's health if a check is due, and logs the result. */
     void look(long nowNanos) {
         String line = judge(nowNanos);
         if (line != null && hasComplained) {
@@ -59,7 +59,7 @@ final class HealthLog {
         return problems.stream().map(problem -> "node " + node + ": " + problem).toList();
     }
 
-    /** {@return what is to be said; null if nothing is} */
+    /** {@return the line to log; null if there is none} */
     @Nullable
     String judge(long nowNanos) {
         if (nowNanos - lookedNanos < LOOK_NANOS) {
@@ -75,10 +75,10 @@ final class HealthLog {
                 .forEach(LOG::warn);
         if (now.isReady() && hasComplained) {
             hasComplained = false;
-            return "node " + node + " does its work again";
+            return "node " + node + " is ready again";
         } else if (now.isReady()
                 || !now.isLive()
-                || now.has(NodeHealth.Reason.AWAITS_FOUNDERS)) { // whoever waits for them says so
+                || now.has(NodeHealth.Reason.AWAITS_FOUNDERS)) { // the bootstrap wait logs its own message
             saidNanos = nowNanos;
             return null;
         } else if (nowNanos - saidNanos < (hasComplained ? AGAIN_NANOS : PATIENCE_NANOS)) {
@@ -86,7 +86,7 @@ final class HealthLog {
         }
         saidNanos = nowNanos;
         hasComplained = true;
-        return "node " + node + " does not do its work: "
+        return "node " + node + " is not ready: "
                 + now.problems().stream()
                         .filter(problem -> problem.reason().keepsFromWork())
                         .map(NodeHealth.Problem::toString)

@@ -16,12 +16,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tells the application's listener what happens, in order, on a thread of its own, which exists while there is something to tell. The
- * protocol never waits for a listener: while one does not come back, so much is kept for it, and what comes then is dropped.
+ * Delivers events to the application's listener, in order, on a dedicated thread that exists only while there are
+ * events. The protocol never waits for the listener: while the listener blocks, a limited number of events is queued
+ * and further events are dropped.
  *
- * <p>Meters hear of it first, since they are quick, and the listener may not be.
+ * <p>The meters receive each event first, because they are fast and the listener may be slow.
  *
- * <p>Before {@link #begin}, and so in a node without threads, the listener is called by whoever has the news. Used by the event loop.
+ * <p>Before {@link #begin}, and therefore always in a node without threads, the thread that reports an event calls the
+ * listener directly. Used by the event loop.
  */
 final class Herald implements NodeListener {
     private static final Logger LOG = LoggerFactory.getLogger(Herald.class);
@@ -41,7 +43,7 @@ final class Herald implements NodeListener {
         this.meters = meters;
     }
 
-    /** From now on the listener has a thread. Before the event loop has one. */
+    /** Moves delivery to a dedicated thread. Must be called before the event loop's thread starts. */
     void begin(ThreadFactory factory) {
         ThreadPoolExecutor one = new ThreadPoolExecutor(
                 1,
@@ -55,7 +57,7 @@ final class Herald implements NodeListener {
         thread = one;
     }
 
-    /** Nothing comes any more: the thread ends when all is told. */
+    /** Stops accepting events. The thread ends after it has delivered the queued events. */
     void finish() {
         ThreadPoolExecutor by = thread;
         if (by != null) {
@@ -71,17 +73,17 @@ final class Herald implements NodeListener {
             dropping = false;
             try {
                 by.execute(() -> call(news));
-            } catch (OutOfMemoryError e) { // the machine has no room for another thread: no reason to stop the node
+            } catch (OutOfMemoryError e) { // failing to create a thread is no reason to stop the node
                 LOG.warn(
-                        "node {}: the listener misses an event, as no thread could be started for it: {}",
+                        "node {}: dropped a listener event because no thread could be started: {}",
                         node,
                         e.getMessage());
             }
         } else if (!dropping) {
             dropping = true;
             LOG.warn(
-                    "node {}: the NodeListener has not returned, and {} events wait for it; it misses the next ones until it returns."
-                            + " Let it hand slow work to another thread",
+                    "node {}: the NodeListener has not returned and {} events are queued; further events"
+                            + " are dropped until it returns. Move slow work to another thread",
                     node,
                     NEWS_MAX);
         }
@@ -91,7 +93,7 @@ final class Herald implements NodeListener {
         meters.tell(news);
         try {
             InterruptFlag.isolate(() -> news.accept(listener));
-        } catch (RuntimeException e) { // the application's business; an error is a simulation's, which is to see it
+        } catch (RuntimeException e) { // an application bug; an Error comes from the simulator and must propagate
             LOG.warn("node {}: the listener threw", node, e);
         }
     }
@@ -100,8 +102,8 @@ final class Herald implements NodeListener {
         meters.tell(news);
         try {
             InterruptFlag.isolate(() -> news.accept(listener));
-        } catch (Throwable thrown) { // the application's business, and no reason to stop
-            LOG.warn("node {}: the listener threw; the node goes on as if it had not", node, thrown);
+        } catch (Throwable thrown) { // an application bug, which must not stop the node
+            LOG.warn("node {}: the listener threw; the node ignores the exception", node, thrown);
         }
     }
 
@@ -170,7 +172,7 @@ final class Herald implements NodeListener {
         tell(to -> to.copiesDiffer(what));
     }
 
-    /** Behind everything else, and never dropped. */
+    /** Delivers this event after all others, and never drops it. */
     @Override
     public void stopped(Throwable cause) {
         ThreadPoolExecutor by = thread;

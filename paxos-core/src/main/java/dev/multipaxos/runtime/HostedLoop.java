@@ -25,7 +25,7 @@ final class HostedLoop implements Job {
     private final Runnable turns = this::turn; // allocated once, not per turn
     private final AtomicBoolean due = new AtomicBoolean(); // a turn is scheduled
     private final CountDownLatch over = new CountDownLatch(1);
-    private @Nullable Throwable thrown; // set before the latch
+    private @Nullable Throwable thrown; // written before the latch is released
 
     /**
      * Creates the job. Turns begin with {@link #step}.
@@ -62,7 +62,8 @@ final class HostedLoop implements Job {
             try {
                 if (!over.await(LOOK_SECONDS, TimeUnit.SECONDS) && host.isOver() && over.getCount() > 0) {
                     thrown = new IllegalStateException(
-                            "the transport was closed before its node: leave that to the node's close()");
+                            "the transport was closed before its node; close only the node, which closes"
+                                    + " the transport");
                     return;
                 }
             } catch (InterruptedException e) {

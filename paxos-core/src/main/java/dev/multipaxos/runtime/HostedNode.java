@@ -56,9 +56,8 @@ public final class HostedNode<C, R> {
 
     /**
      * Checks the required libraries and, for a joining node, discovers its cluster.
-     *
      * @return the completed settings, whose transport may already be running
-     * @throws IOException if that fails; all resources were released
+     * @throws IOException if the cluster cannot be discovered; all resources were released
      */
     public static <C, R> NodeSettings<C, R> complete(NodeSettings<C, R> told) throws IOException {
         NodeStart.checkLibraries(told);
@@ -115,7 +114,7 @@ public final class HostedNode<C, R> {
         loop.briefTurn(isCrowded);
     }
 
-    /** {@return whether, after a brief turn, nothing is left to do but to execute a few slots} */
+    /** {@return whether the only work left after a brief turn is to execute a few slots} */
     public boolean isCalm() {
         return !usesEvents
                 && !loop.mayHaveCalls()
@@ -145,7 +144,7 @@ public final class HostedNode<C, R> {
         parts.driver().handle(input);
     }
 
-    /** {@return whether no call is pending and nothing else needs polling} */
+    /** {@return whether no call is pending and no component needs polling} */
     public boolean isIdle() {
         return parts.proposals().isIdle()
                 && parts.reads().isIdle()
@@ -153,7 +152,7 @@ public final class HostedNode<C, R> {
                 && !parts.snapshots().isRepairDue();
     }
 
-    /** {@return in how many nanoseconds a timer or its session needs a visit; {@link Long#MAX_VALUE} if never} */
+    /** {@return the nanoseconds until a timer or the node's session needs a visit; {@link Long#MAX_VALUE} if never} */
     public long dueInNanos(long nowNanos) {
         long timer = replica().isLeader()
                 ? TimeUnit.MILLISECONDS.toNanos(parts.batcher().dueInMillis())
@@ -219,8 +218,8 @@ public final class HostedNode<C, R> {
     }
 
     /**
-     * Lets a group use the feature levels that all hosts support without first hearing from all its members, because it
-     * may be created while one is offline.
+     * Lets a group use the feature levels that all hosts support before all its members have reported theirs, because a
+     * group may be created while a member is offline.
      */
     public void trust(HostedNode<?, ?> catalog) {
         parts.raising().trust(catalog.parts.levels());

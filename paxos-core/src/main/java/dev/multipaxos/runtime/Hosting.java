@@ -33,7 +33,7 @@ public record Hosting(Room room, Callbacks callbacks, Meters meters, Program pro
         /** {@return the milliseconds for which the host has been running} Any thread may call this. */
         long runningMillis();
 
-        /** {@return meters that are not reported, because most groups find their records already synced} */
+        /** {@return unreported meters for journal syncs} Most groups find their records already synced. */
         Meters forces();
     }
 }

@@ -72,10 +72,10 @@ final class Intake {
     }
 
     /**
-     * Checks the disk and decides whether this node may lead. A witness never leads, and a node with a nearly full disk
-     * leads only if no other node can. Such a node rejects unsent commands: they could be executed elsewhere, but it
-     * would learn their results only after space is freed. A leader with a hung disk transfers leadership if another
-     * member can take over. If all disks are slow, it leads for as long as it can accept values.
+     * Checks the disk and decides whether this node may lead. A witness never leads. A node with a nearly full disk
+     * leads only if no other node can, and rejects its unsent commands: other nodes could execute them, but this node
+     * would learn the results only after space is freed. A leader with a hung disk transfers leadership if another
+     * member can take over. If all disks are slow, the leader stays for as long as it can accept values.
      */
     void notice() {
         boolean hasChanged = room.hasChanged();

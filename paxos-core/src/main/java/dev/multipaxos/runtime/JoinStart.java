@@ -57,8 +57,9 @@ final class JoinStart {
     static <C, R> NodeSettings<C, R> complete(NodeSettings<C, R> settings, Joining joining) throws IOException {
         Bytes stored = settings.storage().foundingRecord();
         if (stored == null) {
-            throw new IOException(settings.storage() + " cannot tell what it was founded with, which join(…) needs:"
-                    + " it would have to override DurableStorage.foundingRecord and node");
+            throw new IOException(
+                    settings.storage() + " does not report its founding record, which join(…) needs: it must override"
+                            + " DurableStorage.foundingRecord and node");
         }
         try {
             if (stored.length() > 0) {
@@ -82,9 +83,9 @@ final class JoinStart {
             if (register.named().containsAll(node, node)) {
                 throw new IOException("node id " + node + " is taken: "
                         + (register.isMember(node)
-                                ? "a member has it, with a directory of its own, and this one is empty"
-                                : "a node that was removed had it, and a removed id never returns")
-                        + ". Take " + free(cluster) + ", or none: join(\"" + joining.address() + "\", …)");
+                                ? "it belongs to a member with another data directory, and this directory is empty"
+                                : "it belonged to a removed node, and ids are never reused")
+                        + ". Use " + free(cluster) + ", or omit the id: join(\"" + joining.address() + "\", …)");
             }
             LOG.info(
                     "node {} joins cluster {}",
@@ -121,15 +122,15 @@ final class JoinStart {
                 return questions.described.get(PAUSE_MILLIS, TimeUnit.MILLISECONDS);
             } catch (TimeoutException e) {
                 if (System.nanoTime() - deadline >= 0) {
-                    throw new IOException(
-                            "nobody says who the members are: " + questions.troubles()
-                                    + ". Name the addresses of members that run; the very first start of a cluster is that of member(…), not of join(…)");
+                    throw new IOException("no seed returned the member list: " + questions.troubles()
+                            + ". Specify the addresses of running members; to bootstrap a new cluster, use"
+                            + " member(…) instead of join(…)");
                 }
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
-                throw new IOException("the start was interrupted while it was asked who the members are", e);
+                throw new IOException("the start was interrupted while querying the seeds for the member list", e);
             } catch (ExecutionException e) {
-                throw new IllegalStateException("nothing but an answer ends this", e);
+                throw new IllegalStateException("the seed query unexpectedly completed with an exception", e);
             }
         }
     }
@@ -148,10 +149,10 @@ final class JoinStart {
                         if (ClientCodec.decode(frame) instanceof ClientMessage.Description answer) {
                             described.complete(answer);
                         } else {
-                            failed(seed + " answers something else");
+                            failed(seed + " sent an unexpected response");
                         }
                     } catch (WireException e) {
-                        failed(seed + " answers what cannot be read: " + e.getMessage());
+                        failed(seed + " sent a response that cannot be decoded: " + e.getMessage());
                     }
                 }
 
@@ -165,7 +166,7 @@ final class JoinStart {
 
         String troubles() {
             return joining.seeds().stream()
-                    .map(seed -> troubles.getOrDefault(seed, seed + " does not answer"))
+                    .map(seed -> troubles.getOrDefault(seed, seed + " does not respond"))
                     .collect(Collectors.joining("; "));
         }
     }

@@ -23,7 +23,7 @@ final class JournalAtStart implements DurableStorage.RecordVisitor {
     private final boolean restored;
     private final StoreCheck store;
     private final Standing standing = new Standing();
-    private long bytes; // of the slots that were executed
+    private long bytes; // the size of the records after beginSlot
     private long damagedUpTo = -1;
     private @Nullable RestartPoint restartPoint;
     private boolean voted; // an unconfirmed node writes no protocol records, but earlier versions did
@@ -51,7 +51,7 @@ final class JournalAtStart implements DurableStorage.RecordVisitor {
     public void damaged(int group, long slotFrom, long slotTo, long promisedRound, int promisedNode) {
         Ballot promised = promisedRound == 0 ? Ballot.ZERO : new Ballot(promisedRound, promisedNode);
         store.damaged();
-        restartPoint = null; // a later one may be among the lost records
+        restartPoint = null; // a later restart point may be among the lost records
         damagedUpTo = Math.max(damagedUpTo, slotTo);
         voted |= slotTo > 0; // the confirmation may be among the lost records
         standing.note(new Record.Promised(promised));
@@ -72,7 +72,7 @@ final class JournalAtStart implements DurableStorage.RecordVisitor {
             }
         } else {
             if (refusal != null) {
-                throw refusal; // before anything is executed
+                throw refusal; // thrown before any command is executed
             }
             Record record = RecordCodec.decode(kind, body);
             store.check(record);
@@ -91,7 +91,7 @@ final class JournalAtStart implements DurableStorage.RecordVisitor {
         return standing;
     }
 
-    /** {@return the last restart point; null if there is none, or if a peer was met after it} */
+    /** {@return the last restart point; null if there is none, or if a later peer record has superseded it} */
     @Nullable
     RestartPoint restartPoint() {
         return restartPoint;
@@ -102,7 +102,7 @@ final class JournalAtStart implements DurableStorage.RecordVisitor {
         return bytes;
     }
 
-    /** {@return the last slot with lost records; 0 if they affected no slot, negative if nothing was lost} */
+    /** {@return the last slot with lost records; 0 if they affected no slot, negative if no record was lost} */
     long damagedUpTo() {
         return damagedUpTo;
     }

@@ -17,10 +17,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finishes one key rotation on a thread of its own, because reading keys and copying snapshots may block.
+ * Finishes one key rotation on a dedicated thread, because reading keys and copying snapshots may block.
  *
- * <p>One round starts a new journal segment, takes a snapshot, trims the journal and copies the snapshots that are still
- * under an old key. Another round is needed if an old segment holds a slot that was not executed at the time.
+ * <p>Each round starts a new journal segment, takes a snapshot, trims the journal and copies the snapshots that are
+ * still encrypted with an old key. Another round is needed if an old segment contains a slot that had not been executed
+ * yet.
  */
 final class KeyRotation {
     private static final Logger LOG = LoggerFactory.getLogger(KeyRotation.class);
@@ -52,7 +53,10 @@ final class KeyRotation {
         this.ending = ending;
     }
 
-    /** Starts the thread. {@return the result, which is completed by the callbacks} */
+    /**
+     * Starts the thread.
+     * @return the result, which is completed on a callback thread
+     */
     CompletableFuture<EncryptionStatus> start(ThreadFactory threads, Callbacks callbacks, long timeoutNanos) {
         Thread thread = threads.newThread(this::run);
         thread.setDaemon(true); // a key service that does not respond must not keep the process alive

@@ -11,14 +11,14 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Serves the operators' requests to finish a key rotation, one rotation at a time. An operator repeats its request until
- * the rotation has ended. The request carries a random token, so that the result of an earlier rotation, which read
- * older keys, is never taken for its own. Owned by the event loop.
+ * Serves operators' requests to finish a key rotation, one rotation at a time. An operator repeats the request until
+ * the rotation has ended. Each request carries a random token, so that it never receives the result of an earlier
+ * rotation, which read older keys. Owned by the event loop.
  */
 final class KeyRotationRequests {
 
     private final Function<Duration, CompletableFuture<?>> start;
-    private @Nullable CompletableFuture<?> rotation; // the last one that was started
+    private @Nullable CompletableFuture<?> rotation; // the most recently started rotation
     private long token;
 
     KeyRotationRequests(Function<Duration, CompletableFuture<?>> start) {

@@ -46,9 +46,9 @@ final class Leadership implements PendingProposals.Target {
     private final Replica replica;
     private final TurnClock clock;
     private final Forwarded forwarded = new Forwarded();
-    private int leader; // 0: none is known
+    private int leader; // 0 if no leader is known
     private boolean leading;
-    private Ballot ballot = Ballot.ZERO; // the leader's
+    private Ballot ballot = Ballot.ZERO; // the leader's ballot
     private volatile View view;
     private final HandOvers handOvers;
 
@@ -143,7 +143,7 @@ final class Leadership implements PendingProposals.Target {
             parts.batcher().add(command, call);
         } else if (call == null || forwarded.add(call)) {
             parts.forwarder().add(command, call, leader, clock.nowNanos());
-        } else { // treat it as dropped long ago, so that the next sweep resends it
+        } else { // treat the command as dropped long ago, so that the next sweep resends it
             call.notForwarded(clock.nowNanos() - LONG_NANOS);
         }
     }

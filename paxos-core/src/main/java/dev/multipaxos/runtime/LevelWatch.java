@@ -12,7 +12,7 @@ final class LevelWatch {
     private final int self;
     private final LoopParts parts;
     private final TurnClock clock;
-    private Levels levels = Levels.NONE; // the agreed levels that were last passed on
+    private Levels levels = Levels.NONE; // the agreed levels that were last enforced
 
     LevelWatch(int self, LoopParts parts, TurnClock clock) {
         this.self = self;
@@ -31,7 +31,7 @@ final class LevelWatch {
         parts.handshake().require(now);
         parts.storage().require(now);
         LOG.info(
-                "node {}: every member has {}{}, and none can go back behind that",
+                "node {}: every member has {}{}; a downgrade below that is no longer possible",
                 self,
                 now,
                 now.covers(Levels.EVENTS) ? ", and a library with timers" : "");
@@ -40,9 +40,7 @@ final class LevelWatch {
         }
     }
 
-    /**
-     * Proposes the levels that all members support, ahead of any value that needs them. Returns whether it proposed.
-     */
+    /** Proposes the levels that all members support, before any value that needs them. Returns whether it proposed. */
     boolean raise() {
         Bytes batch = parts.raising().next();
         Levels raised = Levels.raisedBy(batch);

@@ -119,9 +119,9 @@ final class MemberChanges implements MemberDesk {
         } else if (leader != 0) {
             call.waits(
                     leader,
-                    "node " + leader
-                            + " leads, and cannot be reached from here, or runs a version of the library that does not know"
-                            + " changes of the members: upgrade it");
+                    "the leader, node " + leader
+                            + ", cannot be reached from this node, or runs a version of the library that does not"
+                            + " support membership changes: upgrade it");
         }
     }
 
@@ -155,7 +155,7 @@ final class MemberChanges implements MemberDesk {
 
     private void forget(long nowNanos) {
         if (wanted.values().removeIf(heard -> nowNanos - heard > FORGET_NANOS)) {
-            parts.driver().handle(new Input.Change(null)); // the next requester repeats its request
+            parts.driver().handle(new Input.Change(null)); // the next change starts when its request is repeated
         }
     }
 
@@ -167,13 +167,13 @@ final class MemberChanges implements MemberDesk {
             boolean settled = slot != register.version() || register.isSettled();
             return new WishProgress(wish.change(), 0, 0, "", false, slot, settled, settled || governs(register));
         }
-        String problem = wish.withdrawn() ? "it was withdrawn" : problem(register, wish);
+        String problem = wish.withdrawn() ? "the change was withdrawn" : problem(register, wish);
         if (problem != null) {
             return refuse(wish, problem);
         }
         wanted.put(wish.change(), clock.nowNanos());
         if (!isFirst(wish)) {
-            return waiting(wish, 0, 0, "another change of the members comes first");
+            return waiting(wish, 0, 0, "another membership change is ahead of this one");
         } else if (!register.isSettled()) {
             return waiting(wish, 0, 0, "the change of slot " + register.version() + " is not settled yet");
         }
@@ -182,7 +182,7 @@ final class MemberChanges implements MemberDesk {
 
     private WishProgress refuse(Wish wish, String problem) {
         if (isFirst(wish) && replica.hasProposedChange()) {
-            return waiting(wish, 0, 0, ""); // the log decides
+            return waiting(wish, 0, 0, ""); // already proposed, so the log determines the outcome
         } else if (isFirst(wish)) {
             parts.driver().handle(new Input.Change(null));
         }
@@ -202,22 +202,22 @@ final class MemberChanges implements MemberDesk {
     /** Returns why a request can never take effect, or null if it can. */
     private @Nullable String problem(Register register, Wish wish) {
         if (register.mayHaveForgotten(wish.base())) {
-            return "so many changes have followed since it was asked for first that nobody knows whether it took effect:"
-                    + " look at the members, and ask for another change if need be";
+            return "too many changes have followed since this one was first requested, so it is unknown"
+                    + " whether it took effect: check the members, and request another change if necessary";
         }
         for (int node : wish.removed()) {
             if (!register.members().contains(node)) {
-                return "node " + node + " is no member; the members are "
+                return "node " + node + " is not a member; the members are "
                         + register.members().nodes();
             }
         }
         for (int node : wish.added()) {
             if (register.members().contains(node)) {
-                return "node " + node + " is a member already";
+                return "node " + node + " is already a member";
             } else if (register.isRemoved(node) || register.isMember(node)) {
                 return "node " + node
-                        + " was removed, and a removed id never returns. Start the machine with an empty directory and a new id, "
-                        + free(register) + " for instance, and add that";
+                        + " was removed, and ids are never reused. Start the machine with an empty directory"
+                        + " and a new id, for example " + free(register) + ", and add that id";
             }
         }
         int count =
@@ -227,21 +227,23 @@ final class MemberChanges implements MemberDesk {
         if (count == 0) {
             return "no member would be left";
         } else if (all > Configuration.MEMBERS_MAX) {
-            return "until it is settled there would be " + all + " members, old and new ones, and "
-                    + Configuration.MEMBERS_MAX + " are the most. Remove some first";
+            return "until the change is settled there would be " + all
+                    + " members, counting old and new, but the maximum is " + Configuration.MEMBERS_MAX
+                    + ". Remove some members first";
         } else if (nodes(register, wish).allMatch(node -> parts.addresses().kind(node) == Contact.Kind.WITNESS)) {
             return "only witnesses would be left, which have no state machine";
         } else if (wish.phase1() == 0 && !isMajority(register.members())) {
-            return "the members decide by quorums of their own: say with withQuorums(…) how many of the "
-                    + (zones ? "zones" : count) + " decide then";
+            return "the cluster uses custom quorums: specify with withQuorums(…) how many of the "
+                    + (zones ? "zones" : count + " members") + " form a quorum after the change";
         } else if (!zones && doMiss(wish, count)) { // zones are checked once each new node has reported its zone
             return miss(wish, count, "members");
         } else if (identity.founding().members().size() == 1
                 && settings.joining() == null
                 && identity.isFounder(identity.node())) {
             return "node " + identity.node()
-                    + " has founded the cluster alone, and with an empty directory the same start would found it once more beside the other"
-                    + " members. Start it with join(…) in place of member(…), on the directory that it has, and ask again";
+                    + " bootstrapped the cluster alone, so the same start with an empty directory would"
+                    + " bootstrap a second cluster beside the other members. Restart it on its current"
+                    + " directory with join(…) instead of member(…), and repeat the request";
         }
         return null;
     }
@@ -264,7 +266,7 @@ final class MemberChanges implements MemberDesk {
 
     private static String miss(Wish wish, int count, String voters) {
         return "quorums of " + wish.phase1() + " and " + wish.phase2() + " of " + count + " " + voters
-                + " could miss each other";
+                + " are invalid: each must be at most the total, and they must intersect";
     }
 
     private static int free(Register register) {
@@ -281,7 +283,7 @@ final class MemberChanges implements MemberDesk {
                     .filter(node -> parts.addresses().kind(node) == Contact.Kind.UNKNOWN)
                     .findFirst()
                     .orElseThrow();
-            return waiting(wish, silent, 0, "node " + silent + " has not said yet whether it has a state machine");
+            return waiting(wish, silent, 0, "node " + silent + " has not yet reported whether it has a state machine");
         }
         List<Voter> voters = new ArrayList<>();
         Set<String> zones = new HashSet<>();
@@ -296,8 +298,9 @@ final class MemberChanges implements MemberDesk {
                         wish,
                         node,
                         0,
-                        "node " + node + " does not say in which zone it is, and zones are to be counted: start it with"
-                                + " join(new Member(" + node + ", address, zone), …), on the directory that it has");
+                        "node " + node
+                                + " has not reported a zone, but the quorums are to count zones: restart it on its"
+                                + " current directory with join(new Member(" + node + ", address, zone), …)");
             }
             zones.add(zone);
             voters.add(new Voter(node, storage, zone));
@@ -306,7 +309,7 @@ final class MemberChanges implements MemberDesk {
         if (doMiss(wish, count)) {
             return refuse(wish, miss(wish, count, "zones"));
         } else if (wish.zones() != null && zones.size() == 1 && !zones.contains("") && voters.size() > 1) {
-            return refuse(wish, "all members are in zone " + voters.get(0).zone() + ", so there is nothing to count");
+            return refuse(wish, "all members are in zone " + voters.get(0).zone() + ", so quorums cannot count zones");
         }
         Quorums quorums =
                 wish.phase1() == 0 ? Quorums.majority(count) : new Quorums(count, wish.phase1(), wish.phase2());
@@ -319,9 +322,8 @@ final class MemberChanges implements MemberDesk {
                         wish,
                         node,
                         0,
-                        "node " + node
-                                + " runs a version of the library that does not know "
-                                + (next.hasZones() ? "zones" : "changes of the members") + ": upgrade it");
+                        "node " + node + " runs a version of the library that does not support "
+                                + (next.hasZones() ? "zones" : "membership changes") + ": upgrade it");
             }
         }
         parts.handshake().require(needed);
@@ -373,7 +375,9 @@ final class MemberChanges implements MemberDesk {
                 isStale());
     }
 
-    /** A change takes effect α slots after its own, so a node that lags by no more than that knows the members. */
+    /**
+     * A change takes effect α slots after its own slot, so a node that lags by fewer slots knows the current members.
+     */
     private boolean isStale() {
         return leadership.leader() == 0
                 || replica.knownUpTo() - replica.slotOut() >= settings.limits().alpha();

@@ -40,7 +40,7 @@ final class MemberFrames implements PeerFrames {
     private final NodeIdentity identity;
     private final SeedCheck seeds;
     private final StateSources sources;
-    private int sender; // of the frame that is being read
+    private int sender; // the sender of the frame that is being read
     private boolean wasEdge;
 
     MemberFrames(
@@ -75,7 +75,7 @@ final class MemberFrames implements PeerFrames {
         try {
             PeerCodec.decode(frame.frame(), this);
         } catch (WireException e) {
-            refuse("it cannot be read: " + e.getMessage());
+            refuse("the frame cannot be decoded: " + e.getMessage());
         }
     }
 
@@ -84,7 +84,7 @@ final class MemberFrames implements PeerFrames {
         refused.incrementAndGet();
         if (complained.size() < COMPLAINTS_MAX && complained.add(sender + problem)) {
             LOG.warn(
-                    "node {} drops a frame from node {}, and from now on others like it without a message: {}",
+                    "node {} drops a frame from node {}, and will drop similar frames without logging: {}",
                     self,
                     sender,
                     problem);
@@ -96,7 +96,7 @@ final class MemberFrames implements PeerFrames {
         return wasEdge;
     }
 
-    /** {@return how many frames were refused; any thread} */
+    /** {@return the number of rejected frames} Any thread may call this. */
     long refused() {
         return refused.get();
     }
@@ -168,7 +168,7 @@ final class MemberFrames implements PeerFrames {
         if (raised == null) {
             return true;
         } else if (!parts.levels().canRead(raised)) {
-            refuse("this node could not read what it brings: it "
+            refuse("this node could not read the values in the frame: it "
                     + parts.levels().lack(raised));
             return false;
         }
@@ -207,7 +207,8 @@ final class MemberFrames implements PeerFrames {
             leadership.handOvers().onHandOver(from, wanted);
         } else if (edge instanceof Edge.HandOverRefused refused) {
             leadership.handOvers().onRefused(from, refused);
-        } else if (edge instanceof Edge.PinRequest) { // its frames are accepted, so its storage id is durable here
+            // the peer's frames are accepted, so its storage id is durably recorded here
+        } else if (edge instanceof Edge.PinRequest) {
             parts.outbox().send(from, new Edge.PinReply(envelope.storageId()));
         } else if (edge instanceof Edge.PinReply reply && parts.founding().agrees(from, reply)) {
             parts.storage().noteNow(parts.founding().record(), replica.promised());

@@ -57,8 +57,8 @@ final class MembersWatch {
             LevelWatch.requireOfStorage(parts, Levels.MEMBERS);
             noteContacts();
         }
-        // A removed leader stops after a delay, so that its followers learn that the change is settled and elect
-        // another.
+        // A removed leader stops after a delay, so that its followers learn that the change is settled and elect a new
+        // leader.
         if (removed
                 && clock.nowNanos() - removedNanos
                         >= settings.timing().election().toNanos()) {
@@ -86,11 +86,12 @@ final class MembersWatch {
         if (named != 0 && named != identity.storageId()) {
             throw new StorageRefused(
                     Reason.LOST_MEMORY,
-                    "node " + settings.node() + " is a member with another directory, of storage "
-                            + Long.toHexString(named)
-                            + ", and runs with storage " + Long.toHexString(identity.storageId())
-                            + ". Start it with the directory that it had, and only once. If that is lost, start the machine with an"
-                            + " empty directory and a new id, by join(…), and let members().replace(…) put it in this one's place");
+                    "node " + settings.node() + " is a member with another directory (storage "
+                            + Long.toHexString(named) + "), but runs with storage "
+                            + Long.toHexString(identity.storageId())
+                            + ". Run a single instance of the node, with its original directory. If that directory is"
+                            + " lost, start the machine with join(…), an empty directory and a new id, and replace"
+                            + " this member with members().replace(…)");
         }
         if (register.isRemoved(settings.node()) && !removed) {
             removed = true;
@@ -113,8 +114,8 @@ final class MembersWatch {
                 members,
                 isChange
                         ? "from slot " + (version + settings.limits().alpha()) + " on"
-                                + (removesSome ? "; who was removed is still needed" : "")
-                        : "settled: nobody else is needed any more");
+                                + (removesSome ? "; the removed members are still needed" : "")
+                        : "settled: no other node is needed any more");
         noteContacts();
         parts.listener().membersChanged(members, register.isSettled());
     }

@@ -61,19 +61,25 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
-/** The parts of a node, put together room by room, not started yet. */
+/** Creates the components of a node and connects them, without starting them. */
 final class NodeAssembly {
     private static final Logger LOG = NodeLog.of(NodeAssembly.class);
 
-    /** The largest part of a snapshot: small enough to wait for, large enough to be read in one go. */
+    /**
+     * The maximum size of a snapshot chunk: small enough not to delay other messages, large enough for efficient reads.
+     */
     private static final int PART_BYTES_MAX = 256 << 10;
     /**
-     * Half of what a thread has by default: a command whose nesting fits here fits wherever it is decoded once it is chosen, at a start
-     * too, when nothing is compiled and each call takes more.
+     * The stack size of the thread that checks commands: half of the default. A nested command that can be decoded with
+     * this stack can be decoded on any thread after it is chosen, even at startup, when code is not yet compiled and
+     * stack frames are larger.
      */
     static final int CHECK_STACK_BYTES = 512 << 10;
 
-    /** Of thousands of groups each can spare few bytes for telling which answer was the first to differ. */
+    /**
+     * The number of marks that a hosted group keeps to locate the first divergent result. It is small because a host
+     * may run thousands of groups.
+     */
     private static final int HOSTED_MARKS = 8;
 
     private final NodeSettings<?, ?> settings;
@@ -88,7 +94,7 @@ final class NodeAssembly {
     private final LeaseClock lease;
     private final @Nullable Hosting hosting;
 
-    // the journal, and who may speak to this node
+    // the journal and peer admission
     private final JournalWriter journal;
     private final JournalJob storage;
     private final Handshake handshake;
@@ -96,13 +102,13 @@ final class NodeAssembly {
     private final PeerGate gate;
     private final Outbox outbox;
 
-    // the state machine, and those who wait for it
+    // the state machine and the calls that wait for it
     private final PendingProposals proposals;
     private final ClientOutcomes outcomes;
     private final CommandCheck check;
     private final Applier apply;
 
-    // snapshots, and members that lag
+    // snapshots and catch-up
     private final SnapshotJob snapshotJob;
     private final TransferJob transfers;
     private final LogReader reader;
@@ -112,17 +118,14 @@ final class NodeAssembly {
     private final EventLoop loop;
 
     /**
-     * Puts a node together.
-     *
-     * @param settings what it was told
-     * @param wiring how its parts are connected
-     * @param recovered what it found on its disk
-     * @param execution its state machine, as far as the disk went
-     * @param slots what is asked to execute with it
-     * @param mailbox the loop's
-     * @param room what may wait
-     * @param meters who measures it
-     * @param host the node, as its loop sees it
+     * Assembles a node.
+     * @param wiring the connections between the components, which a simulation can intercept
+     * @param recovered the state recovered from the storage
+     * @param execution the state machine after the replay
+     * @param slots executes slots on the state machine
+     * @param mailbox the event loop's mailbox
+     * @param room the budget for pending calls
+     * @param host the event loop's callbacks to the node
      */
     NodeAssembly(
             NodeSettings<?, ?> settings,
@@ -149,7 +152,8 @@ final class NodeAssembly {
         boolean alwaysAlone = members.version() == 0 && members.isOnly(node);
         this.lease = new LeaseClock(
                 time,
-                alwaysAlone ? 0 : settings.timing().lease().toNanos(), // nobody has a lease from it
+                // a node that has always been alone has granted no lease
+                alwaysAlone ? 0 : settings.timing().lease().toNanos(),
                 alwaysAlone ? 0 : recovered.standing().leaseNanosMax());
 
         journal = new JournalWriter(settings.storage(), settings.group(), recovered.standing(), mailbox);
@@ -165,7 +169,7 @@ final class NodeAssembly {
         recovered.standing().pinned().forEach(handshake::pinned);
         handshake.require(execution.levels().now());
         Levels votedFor = Raising.raisedBy(recovered.durable().entries());
-        if (votedFor != null) { // it may yet be chosen
+        if (votedFor != null) { // the vote for higher levels may still be chosen
             handshake.require(votedFor);
         }
         gate = new PeerGate(handshake, journal, mailbox);
@@ -197,7 +201,7 @@ final class NodeAssembly {
         awaitLeases(lease.awaited());
     }
 
-    /** Who has said where he is counts more than people, and these more than the founding record. */
+    /** An address that a member announced overrides a configured one, which overrides the bootstrap configuration. */
     private AddressBook addresses(Recovered recovered, Register members) {
         AddressBook book = new AddressBook(identity.contact(), settings.transport(), members);
         book.learnAll(recovered.standing().contacts());
@@ -217,7 +221,10 @@ final class NodeAssembly {
         return settings.timing().heartbeat().toNanos();
     }
 
-    /** {@return the bytes of answers that are gathered for a client in one frame: whatever limits it knows} */
+    /**
+     * {@return the maximum bytes of responses that are batched into one client frame} It uses the initial frame limit,
+     * which every client accepts.
+     */
     private int gatheredBytesMax() {
         return identity.founding().frameBytesMax() - ProtocolNumbers.FRAME_OVERHEAD_BYTES;
     }
@@ -227,8 +234,8 @@ final class NodeAssembly {
     }
 
     private PendingProposals proposals(ClientSession<ProposeCall<?>> session, Wiring wiring) {
-        // A host may be one member of a group after the other within one life. The later one executes the log of the
-        // earlier one, and must not take the session that is opened there for its own.
+        // Within one run, a host may be removed from a group and added again as another member. The new member executes
+        // the log of the old one, and must not mistake the session that is opened there for its own.
         long member = hosting == null ? 0 : (long) node << 32;
         SplittableRandom random = new SplittableRandom(identity.storageId() ^ identity.bootCount() ^ member);
         return new PendingProposals(
@@ -237,7 +244,8 @@ final class NodeAssembly {
 
     private TransferJob transfers(Wiring wiring) {
         int frameBytes =
-                identity.frameBytes(execution.levels().now()); // what every member takes, whenever it was started
+                // the limit that every member accepts, whenever it was started
+                identity.frameBytes(execution.levels().now());
         return new TransferJob(
                 identity,
                 settings,
@@ -389,11 +397,13 @@ final class NodeAssembly {
                 gate::connected);
     }
 
-    /** What an earlier life may have granted ends before this one takes part in an election. */
+    /** Keeps this node out of elections until all leases that a previous run may have granted have expired. */
     private void awaitLeases(long nanos) {
         if (nanos > 0) {
             LOG.info(
-                    "node {} takes part in no election for {} ms, as long as leases may last", node, nanos / 1_000_000);
+                    "node {} takes part in no election for {} ms, until earlier leases have expired",
+                    node,
+                    nanos / 1_000_000);
             driver.handle(new Input.AwaitLeases(nanos));
         }
     }
@@ -405,7 +415,7 @@ final class NodeAssembly {
         return settings.storage().takesTwoThreads() ? JournalJob.OnLoop.WHEN_CALM : JournalJob.OnLoop.NEVER;
     }
 
-    /** What the journal must know of the loop, to be written there. */
+    /** The callbacks that the journal needs in order to be written on the loop's thread. */
     private final class Host implements JournalJob.Host {
 
         @Override
@@ -436,8 +446,8 @@ final class NodeAssembly {
     }
 
     /**
-     * {@return the largest command that the cluster takes now; any thread} Who is alone takes its own at once, having said so in the log
-     * before.
+     * {@return the maximum command size that the cluster currently accepts} Any thread may call this. The only member
+     * of a cluster applies its own limit immediately, because it records the limit in the log before the command.
      */
     int valueBytesMax() {
         return execution.members().now().isOnly(node)
@@ -445,7 +455,7 @@ final class NodeAssembly {
                 : identity.valueBytes(execution.levels().now());
     }
 
-    /** Where the replica's wishes that are neither disk nor network go. */
+    /** Handles the replica's effects other than disk writes and network messages. */
     private record Application(int node, TimeSource time, Applier apply, PendingReads reads, LogReader reader)
             implements Driver.Application {
 
@@ -471,11 +481,10 @@ final class NodeAssembly {
     }
 
     /**
-     * Makes the threads.
-     *
-     * @param host the transport's thread that takes the loop's turns; null if it is to have its own
-     * @param failed is told, by one of them, that the node must stop
-     * @return all of them, in the order in which they end; not started
+     * Creates the threads.
+     * @param host the transport's thread that runs the loop's turns; null if the loop runs them on its own thread
+     * @param failed called by a thread whose failure must stop the node
+     * @return the threads, not yet started, in the order in which they end
      */
     List<Thread> threads(Transport.@Nullable Host host, Consumer<Throwable> failed) {
         Job turns = host == null
@@ -495,7 +504,7 @@ final class NodeAssembly {
         return new NodeThread("paxos-" + node + "-" + name, job, failed);
     }
 
-    /** Ends the jobs behind the loop, after what they are at. */
+    /** Stops all jobs except the loop, after they have finished their current work. */
     void finishJobs() {
         storage.finish();
         apply.finish();

@@ -66,17 +66,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A running node: takes calls, and sees to its end. Whatever ends it, its own failure or {@link #close}, happens once and in one
- * order: nothing more is taken, the loop ends, every open call fails, disk and state machine finish what they are at, the ports
- * are closed. Thread-safe.
- *
- * @param <C> commands
- * @param <R> their answers
+ * A running node, which accepts calls and manages its own shutdown. The shutdown, whether caused by a failure or by
+ * {@link #close}, happens once and in a fixed order: new calls are rejected, the loop ends, all pending calls fail, the
+ * journal and the state machine finish their current work, and the transport and storage are closed. Thread-safe.
+ * @param <C> the command type
+ * @param <R> the result type
  */
 public final class NodeRuntime<C, R> {
     private static final Logger LOG = LoggerFactory.getLogger(NodeRuntime.class);
 
-    /** So long a leader that is closed waits at most until another one leads. */
+    /** The maximum time that a closing leader waits for another member to take over. */
     private static final long HAND_OVER_NANOS = 1_000_000_000;
 
     private final NodeSettings<C, R> settings;
@@ -89,9 +88,9 @@ public final class NodeRuntime<C, R> {
     private final HealthLog health;
     private final Room room;
     private final boolean isHosted;
-    private final AtomicLong changes = new AtomicLong(); // that were asked for
+    private final AtomicLong changes = new AtomicLong(); // the number of membership changes requested so far
     private final AtomicReference<@Nullable Ending> ending = new AtomicReference<>();
-    private final AtomicBoolean closing = new AtomicBoolean(); // by a thread that was made for it
+    private final AtomicBoolean closing = new AtomicBoolean(); // a dedicated thread is closing the node
     private boolean released; // guarded by this
     private int port;
 
@@ -142,53 +141,43 @@ public final class NodeRuntime<C, R> {
                 all.priority());
     }
 
-    /** Makes the threads and lets them run: the last step of a start. */
+    /** Creates and starts the threads. This is the last step of a start. */
     void run() {
         callbacks.begin(threads.forCallbacks("callbacks"));
         herald.begin(threads.forCallbacks("listener"));
         threads.run(assembly.threads(settings.transport().host(), this::fail));
     }
 
-    /** Lets others come, and goes to them. */
+    /** Starts accepting connections, and connects to the peers. */
     void listen() throws IOException {
         port = settings.transport().start(settings.bind(), settings.limits().frameBytes(), assembly.gate());
         assembly.addresses().begin();
     }
 
-    /**
-     * As {@link dev.multipaxos.PaxosNode#propose(Object, Duration)}.
-     *
-     * @param command the command
-     * @param deadline how long the caller waits
-     * @return its answer
-     */
+    /** Implements {@link dev.multipaxos.PaxosNode#propose(Object, Duration)}. */
     public CompletableFuture<R> propose(C command, Duration deadline) {
         return propose(command, deadline, null);
     }
 
     /**
-     * As {@link dev.multipaxos.PaxosNode#propose(Object, Bookmark, Duration)}.
-     *
-     * @param command the command
-     * @param deadline how long the caller waits
-     * @param bookmark is to have seen the command; null: nobody wants to know
-     * @return its answer
+     * Implements {@link dev.multipaxos.PaxosNode#propose(Object, Bookmark, Duration)}.
+     * @param bookmark is advanced to include the command; may be null
      */
     public CompletableFuture<R> propose(C command, Duration deadline, @Nullable Bookmark bookmark) {
         long deadlineNanos = deadline(deadline);
         Bytes payload = settings.commands().encode(command);
         if (payload.length() > settings.limits().valueBytes()) {
-            throw new IllegalArgumentException("the command has " + payload.length() + " bytes; the cluster takes "
+            throw new IllegalArgumentException("the command has " + payload.length() + " bytes, but the limit is "
                     + settings.limits().valueBytes()
-                    + " (Limits.valueBytes): divide it, or start all members with a larger limit");
+                    + " (Limits.valueBytes): split the command, or start all members with a larger limit");
         }
         int taken = assembly.valueBytesMax();
         if (payload.length() > taken) {
             return refused(new PaxosException.NotExecuted("the command has " + payload.length()
-                    + " bytes; the cluster takes " + taken + " until all members run with Limits.valueBytes "
+                    + " bytes, but the limit is " + taken + " until all members run with Limits.valueBytes "
                     + settings.limits().valueBytes()));
         }
-        // What a codec writes and cannot read again would stop every member, once it is chosen.
+        // A command that the codec can encode but not decode would stop every member once it is chosen.
         String problem = assembly.execution().problem(settings.node(), payload);
         if (problem != null) {
             return refused(new PaxosException.NotExecuted("the command was refused: " + problem));
@@ -200,15 +189,7 @@ public final class NodeRuntime<C, R> {
         return submit(call);
     }
 
-    /**
-     * As {@link dev.multipaxos.PaxosNode#read(Freshness, Supplier, Duration)}.
-     *
-     * @param freshness how fresh
-     * @param query what to read
-     * @param deadline how long the caller waits
-     * @param <T> what it finds
-     * @return what it found
-     */
+    /** Implements {@link dev.multipaxos.PaxosNode#read(Freshness, Supplier, Duration)}. */
     public <T> CompletableFuture<T> read(
             Freshness freshness, Function<StateMachine.Context, T> query, Duration deadline) {
         Objects.requireNonNull(freshness, "freshness");
@@ -222,12 +203,8 @@ public final class NodeRuntime<C, R> {
     }
 
     /**
-     * As {@link dev.multipaxos.StateReader#watch}.
-     *
-     * @param query what to read
-     * @param listener is told
-     * @param <T> what it finds
-     * @return ends it
+     * Implements {@link dev.multipaxos.StateReader#watch}.
+     * @return the handle that ends the watch
      */
     public <T> Watch watch(Supplier<T> query, Consumer<? super T> listener) {
         WatchCall<T> watch = new WatchCall<>(query, listener, assembly.mailbox());
@@ -236,9 +213,8 @@ public final class NodeRuntime<C, R> {
     }
 
     /**
-     * As {@link dev.multipaxos.PaxosNode#snapshot}.
-     *
-     * @return its slot
+     * Implements {@link dev.multipaxos.PaxosNode#snapshot}.
+     * @return the slot of the snapshot
      */
     public CompletableFuture<Long> snapshot() {
         return snapshot(false);
@@ -253,10 +229,8 @@ public final class NodeRuntime<C, R> {
     }
 
     /**
-     * As {@link dev.multipaxos.PaxosNode#finishKeyRotation}.
-     *
-     * @param deadline how long the caller waits
-     * @return the status of the storage afterwards
+     * Implements {@link dev.multipaxos.PaxosNode#finishKeyRotation}.
+     * @return the encryption status of the storage after the rotation
      */
     public CompletableFuture<EncryptionStatus> finishKeyRotation(Duration deadline) {
         KeyRotation rotation = new KeyRotation(
@@ -265,10 +239,8 @@ public final class NodeRuntime<C, R> {
     }
 
     /**
-     * As {@link dev.multipaxos.PaxosNode#checkStopSafety}.
-     *
+     * Implements {@link dev.multipaxos.PaxosNode#checkStopSafety}.
      * @param deadline how long each member has to respond
-     * @return the result
      */
     public CompletableFuture<StopSafety> checkStopSafety(Duration deadline) {
         long timeoutNanos = deadline(deadline) - time.nanoTime();
@@ -287,12 +259,7 @@ public final class NodeRuntime<C, R> {
                         callbacks::execute);
     }
 
-    /**
-     * As {@link dev.multipaxos.PaxosNode#members}.
-     *
-     * @param request what is wanted
-     * @return the change
-     */
+    /** Implements {@link dev.multipaxos.PaxosNode#members}. */
     public MembershipChange changeMembers(Members.Request request) {
         NodeIdentity identity = assembly.identity();
         long any = new SplittableRandom(identity.storageId() ^ identity.bootCount() << 32 ^ changes.incrementAndGet())
@@ -313,11 +280,9 @@ public final class NodeRuntime<C, R> {
     }
 
     /**
-     * As {@link dev.multipaxos.PaxosNode#transferLeadership(int)}.
-     *
-     * @param to who shall lead; 0: whoever is furthest
-     * @param deadline how long the caller waits
-     * @return who leads then
+     * Implements {@link dev.multipaxos.PaxosNode#transferLeadership(int)}.
+     * @param to the target, or 0 for the most up-to-date member
+     * @return the id of the new leader
      */
     public CompletableFuture<Integer> transferLeadership(int to, Duration deadline) {
         long deadlineNanos = deadline(deadline);
@@ -328,10 +293,8 @@ public final class NodeRuntime<C, R> {
     }
 
     /**
-     * As {@link dev.multipaxos.PaxosNode#lastSlots}.
-     *
-     * @param count how many at most
-     * @return the slots
+     * Implements {@link dev.multipaxos.PaxosNode#lastSlots}.
+     * @param count the maximum number of slots
      */
     public CompletableFuture<List<LogSlot>> lastSlots(int count) {
         if (count < 1 || count > SlotsCall.SLOTS_MAX) {
@@ -347,15 +310,15 @@ public final class NodeRuntime<C, R> {
         if (deadline.isNegative() || deadline.isZero()) {
             throw new IllegalArgumentException("the deadline must be positive but is " + deadline);
         }
-        // Longer than a day is for ever enough, and nanoseconds do not overflow.
+        // Cap the timeout at one day, which is long enough and keeps the nanoseconds from overflowing.
         return time.nanoTime()
                 + Math.min(deadline.toSeconds(), Duration.ofDays(1).toSeconds()) * 1_000_000_000
                 + deadline.toNanosPart();
     }
 
     private PaxosException overloaded() {
-        return new PaxosException.Overloaded("node " + settings.node() + " takes no more calls: " + room
-                + " (Limits.pendingCalls, Limits.memoryBytes); the call was not taken, try again later");
+        return new PaxosException.Overloaded("node " + settings.node() + " is overloaded: " + room
+                + " (Limits.pendingCalls, Limits.memoryBytes); the call was rejected, try again later");
     }
 
     private <T> CompletableFuture<T> submit(Call<T> call) {
@@ -368,31 +331,23 @@ public final class NodeRuntime<C, R> {
         return call.future();
     }
 
-    /** Fails a call that was not taken. */
+    /** Fails a call that was rejected before it reached the loop. */
     private <T> CompletableFuture<T> refused(PaxosException cause) {
         meters.tell(meter -> meter.callFailed(cause));
         return CompletableFuture.failedFuture(cause);
     }
 
-    /**
-     * As {@link dev.multipaxos.PaxosNode#addMeter}.
-     *
-     * @param meter measures from now on
-     */
+    /** Implements {@link dev.multipaxos.PaxosNode#addMeter}. */
     public void add(NodeMeter meter) {
         meters.add(meter);
     }
 
-    /**
-     * As {@link dev.multipaxos.PaxosNode#removeMeter}.
-     *
-     * @param meter measures no more
-     */
+    /** Implements {@link dev.multipaxos.PaxosNode#removeMeter}. */
     public void remove(NodeMeter meter) {
         meters.remove(meter);
     }
 
-    /** {@return what it looks like} */
+    /** {@return the node's current status} */
     public NodeStatus status() {
         Leadership.View view = assembly.loop().view();
         Ending why = ending.get();
@@ -400,7 +355,7 @@ public final class NodeRuntime<C, R> {
         Snapshots.View snapshot = assembly.loop().snapshots().view();
         long executed = assembly.apply().shownUpTo();
         Register members = assembly.execution().members().now();
-        long chosen = Math.max(view.chosenUpTo(), executed); // the view is of the last tick
+        long chosen = Math.max(view.chosenUpTo(), executed); // the view dates from the last tick
         return NodeStatus.builder()
                 .node(settings.node())
                 .group(settings.group())
@@ -460,7 +415,7 @@ public final class NodeRuntime<C, R> {
                 : Map.of();
     }
 
-    /** All shares of {@link dev.multipaxos.Limits#memoryBytes} together. */
+    /** Returns the total memory use that counts against {@link dev.multipaxos.Limits#memoryBytes}. */
     private long memoryBytes() {
         return room.bytes()
                 + assembly.mailbox().bytes()
@@ -468,12 +423,15 @@ public final class NodeRuntime<C, R> {
                 + assembly.execution().answerBytes();
     }
 
-    /** Stops the node because of a failure; the first one counts. Called by the thread that failed, which then ends. */
+    /**
+     * Stops the node because of a failure. Only the first failure is recorded. Called by the thread that failed, which
+     * then ends.
+     */
     private void fail(Throwable cause) {
         if (ending.compareAndSet(null, new Ending(settings.node(), cause))) {
             if (cause
                     instanceof
-                    PaxosException.StorageRefused refused) { // all is said; where in the code does not matter
+                    PaxosException.StorageRefused refused) { // the message is sufficient, so no stack trace is logged
                 LOG.error(
                         "node {} stops: it was started with {}. {}",
                         settings.node(),
@@ -486,7 +444,7 @@ public final class NodeRuntime<C, R> {
         }
     }
 
-    /** What the event loop sees of it. */
+    /** The event loop's callbacks to this node. */
     private final class Host implements EventLoop.Host {
 
         @Override
@@ -513,7 +471,9 @@ public final class NodeRuntime<C, R> {
         }
     }
 
-    /** The loop's last act: nobody is left who would answer. */
+    /**
+     * Called last when the loop ends. Fails the pending calls, which can no longer complete, and stops the other jobs.
+     */
     private void onLoopEnded() {
         Ending why = ending.get();
         if (why == null) {
@@ -528,7 +488,7 @@ public final class NodeRuntime<C, R> {
             assembly.finishJobs(); // close() waits for them
         }
         callbacks.execute(
-                () -> { // behind the ends of the calls
+                () -> { // runs after the callbacks of the failed calls
                     Throwable cause = why.cause();
                     if (cause != null) {
                         herald.stopped(cause);
@@ -539,8 +499,8 @@ public final class NodeRuntime<C, R> {
     }
 
     /**
-     * As {@link dev.multipaxos.PaxosNode#close}. A thread that has a part in the end cannot wait for it: there another thread does
-     * what is left.
+     * Implements {@link dev.multipaxos.PaxosNode#close}. A thread that takes part in the shutdown cannot wait for it,
+     * so a call from such a thread starts another thread to finish closing.
      */
     public void close() {
         if (!threads.isJob() && !assembly.loop().isOnThread()) {
@@ -555,13 +515,16 @@ public final class NodeRuntime<C, R> {
         }
     }
 
-    /** A leader that is closed has another member lead first, if that is quick: nobody has to miss one. */
+    /**
+     * Tries briefly to transfer leadership before a leader closes, so that the cluster need not wait for an election
+     * timeout.
+     */
     private void handOver() {
         boolean leads = ending.get() == null && assembly.loop().view().role() == Role.LEADER;
         if (!leads || assembly.gate().connected().isEmpty()) {
             return;
         }
-        Room own = new Room(1, 0); // however many calls are open
+        Room own = new Room(1, 0); // a separate budget, so that pending calls cannot block the transfer
         own.enter(1, 0);
         long patience =
                 Math.min(HAND_OVER_NANOS, 2 * settings.timing().election().toNanos());
@@ -573,9 +536,12 @@ public final class NodeRuntime<C, R> {
         try {
             another.get(patience, TimeUnit.NANOSECONDS);
         } catch (ExecutionException | TimeoutException e) {
-            LOG.info("node {} is closed while it leads: {}", settings.node(), String.valueOf(e.getMessage()));
+            LOG.info(
+                    "node {} closes without transferring leadership: {}",
+                    settings.node(),
+                    String.valueOf(e.getMessage()));
         } catch (InterruptedException e) {
-            Thread.currentThread().interrupt(); // whoever waits for the end next sees to it
+            Thread.currentThread().interrupt(); // the wait for the threads, which follows, handles the interrupt
         }
     }
 
@@ -587,7 +553,7 @@ public final class NodeRuntime<C, R> {
         }
     }
 
-    /** As {@link #close}, where no thread was started. */
+    /** Closes a node whose threads were never started, like {@link #close}. */
     void closeWithoutThreads() throws StorageException {
         ending.compareAndSet(null, new Ending(settings.node(), null));
         onLoopEnded();
@@ -599,7 +565,10 @@ public final class NodeRuntime<C, R> {
         settings.storage().close();
     }
 
-    /** Ends every call of a node whose threads and ports are its host's. On the thread that takes its turns. */
+    /**
+     * Fails all calls of a node that uses its host's threads, storage and transport. Called on the thread that runs its
+     * turns.
+     */
     void stop(@Nullable Throwable cause) {
         Ending why = new Ending(settings.node(), cause);
         if (ending.compareAndSet(null, why)) {

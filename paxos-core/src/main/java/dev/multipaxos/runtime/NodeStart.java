@@ -82,9 +82,7 @@ public final class NodeStart {
         }
     }
 
-    /**
-     * Checks, before anything is written, that the libraries supplied by the application are present and compatible.
-     */
+    /** Checks, before the first write, that the libraries supplied by the application are present and compatible. */
     static void checkLibraries(NodeSettings<?, ?> settings) throws IOException {
         try {
             Logger log = LoggerFactory.getLogger(NodeStart.class);
@@ -109,10 +107,10 @@ public final class NodeStart {
                 .toList();
         return elsewhere.isEmpty() || !Address.isLoopback(bind)
                 ? ""
-                : "node " + node + " listens on " + bind + ", where only its own machine can reach it, and members "
+                : "node " + node + " listens on " + bind + ", where only its own machine can reach it, but members "
                         + elsewhere
-                        + " are elsewhere: correct its own address in the list of members, or say where it listens with"
-                        + " bind(\"0.0.0.0:port\")";
+                        + " are on other machines: correct its address in the member list, or set the listen"
+                        + " address with bind(\"0.0.0.0:port\")";
     }
 
     /** Returns why other members cannot reach a node at its advertised address; empty if no problem is known. */
@@ -121,10 +119,9 @@ public final class NodeStart {
                 seeds.stream().filter(seed -> !Address.isLoopback(seed)).toList();
         return elsewhere.isEmpty() || !Address.isLoopback(address)
                 ? ""
-                : "this node tells the members that it can be reached at " + address
-                        + ", where only its own machine can reach it, and " + elsewhere
-                        + " are elsewhere: give join(…) the address at which they find this machine, and say where it listens with"
-                        + " bind(\"0.0.0.0:port\") if that is another";
+                : "this node advertises the address " + address + ", where only its own machine can reach it, but "
+                        + elsewhere + " are on other machines: pass join(…) an address that they can reach, and set the"
+                        + " listen address with bind(\"0.0.0.0:port\") if it differs";
     }
 
     /** Runs an assembled node, or closes it if that fails. */
@@ -149,8 +146,8 @@ public final class NodeStart {
         } catch (IOException e) {
             throw new IOException(
                     e.getMessage()
-                            + ". If something listens there, another process or a node that was not closed, end that;"
-                            + " if the address is none of this machine's, give one to listen on with bind(\"0.0.0.0:port\")",
+                            + ". If another process or an unclosed node listens there, stop it; if the address does"
+                            + " not belong to this machine, set the listen address with bind(\"0.0.0.0:port\")",
                     e);
         }
     }

@@ -132,7 +132,7 @@ public final class NodeThreads {
         boolean interrupted = false;
         long begun = System.nanoTime();
         long looked = begun;
-        while (thread.getState() != Thread.State.TERMINATED) { // one that was just made is not alive yet
+        while (thread.getState() != Thread.State.TERMINATED) { // a thread that was just created is not alive yet
             if (thread.getState() == Thread.State.NEW) {
                 if (System.nanoTime() - begun > START_NANOS) {
                     applications.remove(thread);
@@ -141,7 +141,7 @@ public final class NodeThreads {
                 LockSupport.parkNanos(1_000_000);
             }
             try {
-                thread.join(patience.nanos > 0 ? LOOK_MILLIS : 1); // there may be many
+                thread.join(patience.nanos > 0 ? LOOK_MILLIS : 1); // there may be many threads to wait for
             } catch (InterruptedException e) {
                 interrupted = true;
             }

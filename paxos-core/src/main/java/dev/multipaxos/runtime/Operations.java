@@ -22,22 +22,28 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What operators want of this node, from outside of its process. Only a leadership transfer and a read barrier need
- * a leader, and nothing holds up commands: snapshots and the log are read where members that lag have theirs from. Owned
- * by the event loop.
+ * Serves operators' requests from outside the process. Only a leadership transfer and a read barrier need a leader. No
+ * request delays commands, because snapshots and the log are read by the jobs that serve lagging members. Owned by the
+ * event loop.
  */
 final class Operations implements OperatorDesk {
 
-    /** Less than an operator waits for an answer. */
+    /** The timeout of a leadership transfer. It is shorter than the operator's request timeout. */
     private static final long HAND_OVER_NANOS = 5_000_000_000L;
 
     /** A read barrier that has not been passed after this time fails, and the operator retries. */
     private static final long READ_INDEX_NANOS = 5_000_000_000L;
 
     private static final int CALLS_MAX = 16;
-    /** A part of the log has so many slots at most, for the heads of values have no place in a budget of bytes. */
+    /**
+     * The maximum number of slots in one part of the log. It is needed because the byte limit does not count the
+     * headers of the values.
+     */
     private static final int SLOTS_MAX = 8_192;
-    /** Of the largest frame a part of the log takes this share at most, and its heads as much. */
+    /**
+     * The values in one part of the log may use at most the frame limit divided by this number, and so may their
+     * headers.
+     */
     private static final int SHARE = 4;
 
     private static final int HEAD_BYTES = 64;
@@ -51,7 +57,7 @@ final class Operations implements OperatorDesk {
     private final KeyRotationRequests rotations;
     private final Room room = new Room(CALLS_MAX, 0);
     private final Room barriers = new Room(CALLS_MAX, 0);
-    private @Nullable CompletableFuture<Long> snapshot; // the last one that was taken for an operator
+    private @Nullable CompletableFuture<Long> snapshot; // the last snapshot that an operator requested
     private long snapshotReaches;
 
     Operations(
@@ -87,7 +93,7 @@ final class Operations implements OperatorDesk {
         return new Operated(asked.id(), Status.OK, slot, 0, 0, body);
     }
 
-    /** Any thread. */
+    /** Sends a response. Any thread may call this. */
     private void tell(long connection, Operated answer) {
         ClientOutcomes.reply(parts.mailbox(), connection, answer);
     }
@@ -97,7 +103,9 @@ final class Operations implements OperatorDesk {
     }
 
     private void postpone(long connection, Operate asked) {
-        tell(connection, new Operated(asked.id(), Status.OVERLOADED, "node " + node + " has other things to do"));
+        tell(
+                connection,
+                new Operated(asked.id(), Status.OVERLOADED, "node " + node + " is busy with other operator requests"));
     }
 
     private void handOver(long connection, Operate asked) {
@@ -142,23 +150,25 @@ final class Operations implements OperatorDesk {
     private Operated snapshotPending(Operate asked) {
         long progress = parts.snapshots().writes() + 1; // members of earlier versions send 0
         return new Operated(
-                asked.id(), Status.UNKNOWN, 0, progress, 0, Bytes.utf8("node " + node + " takes a snapshot"));
+                asked.id(), Status.UNKNOWN, 0, progress, 0, Bytes.utf8("node " + node + " is taking a snapshot"));
     }
 
-    /** Says which snapshot there is, once there is one that reaches the slot. */
+    /**
+     * Responds with a snapshot that covers the requested slot. If there is none, starts one and reports it as pending.
+     */
     private void haveSnapshot(long connection, Operate asked) {
         CompletableFuture<Long> last = snapshot;
         long newest = parts.snapshots().view().slot();
         if (newest > 0 && newest >= asked.slot()) {
             copySnapshot(connection, asked);
         } else if (last != null && last.isCompletedExceptionally() && snapshotReaches >= asked.slot()) {
-            snapshot = null; // the next question tries again
+            snapshot = null; // the next request retries
             CompletableFuture<Void> unused = last.handle((slot, failure) -> {
                 refuse(connection, asked, failure);
                 return null;
             });
         } else if (last != null && last.isDone() && snapshotReaches >= asked.slot()) {
-            copySnapshot(connection, asked); // which says why there is none
+            copySnapshot(connection, asked); // the response reports why no snapshot is available
         } else {
             if (last == null || last.isDone()) {
                 takeSnapshot();

@@ -6,8 +6,8 @@ import dev.multipaxos.runtime.loop.NodeSettings;
 import dev.multipaxos.wire.Contact;
 
 /**
- * Asks the leader to hand over to this node, if this one is to lead rather than that one, and has been able to for a while. Only the node
- * itself knows that. Owned by the event loop.
+ * Requests a leadership transfer to this node if its priority is higher than the leader's and it has been able to lead
+ * for some time. The node makes the request itself because only it knows whether it can lead. Owned by the event loop.
  */
 final class Preference {
 
@@ -26,8 +26,8 @@ final class Preference {
     private final Leadership leadership;
     private final Intake intake;
     private long sinceNanos;
-    private int leader; // who was asked last
-    private int questions; // in a row
+    private int leader; // the leader to which the requests were sent
+    private int questions; // the number of consecutive requests to that leader
 
     Preference(NodeSettings<?, ?> settings, LoopParts parts, Leadership leadership, Intake intake, long nowNanos) {
         this.self = settings.node();
@@ -41,7 +41,7 @@ final class Preference {
         this.sinceNanos = nowNanos;
     }
 
-    /** Looks whether it is time. */
+    /** Sends a request if one is due. */
     void sweep(long nowNanos) {
         int present = leadership.leader();
         if (present != leader) {

@@ -48,8 +48,8 @@ final class ProtocolNumbers {
     static Parameters parameters(NodeSettings<?, ?> settings, NodeIdentity identity, Levels agreed) {
         Limits limits = settings.limits();
         Timing timing = settings.timing();
-        // A chunk ends with the value that fills it. Together they must fit into a frame, both now and after the limits
-        // are raised.
+        // A chunk ends with the value that fills it. The chunk including that value must fit into a frame, both now and
+        // after the limits are raised.
         int most = Math.min(
                 room(limits.frameBytes(), limits.valueBytes(), limits),
                 room(identity.frameBytes(agreed), identity.valueBytes(agreed), limits));

@@ -32,7 +32,7 @@ import org.slf4j.Logger;
 final class SeedCheck {
     private static final Logger LOG = NodeLog.of(SeedCheck.class);
 
-    /** The time that a round of requests is given, and the interval between rounds. */
+    /** The timeout of a round of requests, and the interval between rounds. */
     private static final long ROUND_NANOS = 2_000_000_000;
 
     private final NodeSettings<?, ?> settings;
@@ -40,8 +40,9 @@ final class SeedCheck {
     private final LongSupplier instanceId;
     private final List<String> seeds;
     private final Set<String> awaited = ConcurrentHashMap.newKeySet();
-    private final Map<String, String> foreign = new ConcurrentSkipListMap<>(); // a description of each such seed
-    private final long soleMemberTop; // the highest slot that it knew at startup; -1 unless it is the only member
+    // maps each seed of another cluster to a description
+    private final Map<String, String> foreign = new ConcurrentSkipListMap<>();
+    private final long soleMemberTop; // the highest slot known at startup; -1 unless this node is the only member
     private volatile @Nullable String outdated;
     private volatile boolean confirmed;
     private boolean pending;
@@ -70,7 +71,7 @@ final class SeedCheck {
         return identity.group() != FoundingRecord.CATALOG;
     }
 
-    /** {@return whether the first round of requests has yet to end, and the node must not take part before} */
+    /** {@return whether the node must stay out of the protocol because the first round of requests has not ended} */
     boolean isPending() {
         return pending && (!confirmed || soleMemberTop >= 0);
     }
@@ -88,7 +89,8 @@ final class SeedCheck {
      */
     void sweep(boolean isMember, long nowNanos) {
         boolean isDue = !hasAsked || nowNanos - askedNanos >= ROUND_NANOS;
-        boolean isComplete = awaited.isEmpty(); // read first, because a response is judged before it is counted
+        // read first, because a response is evaluated before its seed is removed
+        boolean isComplete = awaited.isEmpty();
         String reason = outdated;
         if (reason != null) {
             throw new StorageRefused(StorageRefused.Reason.OLD_COPY, reason);
@@ -124,28 +126,27 @@ final class SeedCheck {
         long cluster = FoundingRecordCodec.clusterId(response.foundingRecord());
         long own = instanceId.getAsLong();
         if (cluster == identity.cluster() && !InstanceId.differ(response.instanceId(), own)) {
-            if (soleMemberTop >= 0 && response.version() > soleMemberTop) { // it would have voted for that change
-                outdated =
-                        "the directory of node " + identity.node() + " is an old copy: it ends at slot " + soleMemberTop
-                                + " with this node as the only member, but node " + response.node() + " at " + seed
-                                + " knows a change of the members in slot " + response.version()
-                                + ". Start the node with the original directory. If that is lost, replace this member";
+            if (soleMemberTop >= 0 && response.version() > soleMemberTop) { // this node must have voted for that change
+                outdated = "the directory of node " + identity.node() + " is an old copy: it ends at slot "
+                        + soleMemberTop + " with this node as the only member, but node " + response.node() + " at "
+                        + seed + " knows of a membership change in slot " + response.version()
+                        + ". Start the node with the original directory. If that is lost, replace this member";
             }
-            // Another node that was given the same wrong seed proves nothing, and neither does this node itself.
+            // Only another member is proof. A non-member may have been given the same wrong seed.
             if (response.node() != identity.node() && response.register().isMember(response.node())) {
                 confirmed = true;
             }
             return;
         }
         boolean isAlike = cluster == identity.cluster();
-        String problem = "at " + seed + " runs node " + response.node() + " of cluster " + Long.toHexString(cluster)
-                + (isAlike ? ", instance " + Long.toHexString(response.instanceId()) : "") + ", but "
-                + settings.storage()
-                + " holds data of cluster " + Long.toHexString(identity.cluster())
+        String problem = "the seed at " + seed + " is node " + response.node() + " of cluster "
+                + Long.toHexString(cluster) + (isAlike ? ", instance " + Long.toHexString(response.instanceId()) : "")
+                + ", but " + settings.storage() + " holds data of cluster " + Long.toHexString(identity.cluster())
                 + (isAlike ? ", instance " + Long.toHexString(own) : "");
         if (foreign.put(seed, problem) == null) {
             LOG.warn(
-                    "node {}: {}. To have it join the cluster at that address, start it with an empty directory and a new id",
+                    "node {}: {}. To join the cluster at that address, start the node with an empty"
+                            + " directory and a new id",
                     identity.node(),
                     problem);
         }

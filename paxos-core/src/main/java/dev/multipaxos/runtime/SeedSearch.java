@@ -93,8 +93,8 @@ final class SeedSearch {
     }
 
     /**
-     * Asks the node at an address for its cluster, whichever that is.
-     *
+     * Requests a description of the cluster from the node at an address, regardless of which cluster that node belongs
+     * to.
      * @param done receives the response, or null if the request failed, on a thread of the transport
      */
     static void describe(

@@ -3,8 +3,8 @@ package dev.multipaxos.runtime;
 import dev.multipaxos.runtime.loop.NodeSettings;
 
 /**
- * Reconnects when this node receives no messages although peers are connected. It may have been removed while it was
- * unreachable, which peers report when it connects to them. Owned by the event loop.
+ * Reconnects when this node receives no messages although peers are connected. The node may have been removed while it
+ * was unreachable, and peers report a removal only when the node connects to them. Owned by the event loop.
  */
 final class Silence {
 

@@ -65,7 +65,8 @@ final class StateRestorer {
                 if (restored.slot() < trimmedUpTo) {
                     // The previous run received the snapshot while rebuilding, and stopped before it finished.
                     LOG.warn(
-                            "node {}: its snapshot ends at slot {}, and its log begins behind slot {}; it gets what is between from the other members",
+                            "node {}: its snapshot ends at slot {}, but its log begins after slot {}; it"
+                                    + " fetches the missing slots from the other members",
                             settings.node(),
                             restored.slot(),
                             trimmedUpTo);
@@ -84,7 +85,7 @@ final class StateRestorer {
                     "node {}: its snapshot cannot be used; {}",
                     settings.node(),
                     held < trimmedUpTo
-                            ? "what it stands for, up to slot " + trimmedUpTo + ", must come from the other members"
+                            ? "the state up to slot " + trimmedUpTo + " must come from the other members"
                             : "the log reaches back to slot " + (held + 1) + " and is executed from there",
                     e);
             return new StateAtStart(held, Snapshots.View.NONE);
@@ -92,7 +93,8 @@ final class StateRestorer {
         SnapshotStore.Id id = store.latest(settings.group());
         if (held < trimmedUpTo && opened == DurableStateMachine.LOST) {
             LOG.warn(
-                    "node {}: the state machine's own store is lost; what it held, up to slot {}, must come from the other members",
+                    "node {}: the state machine's own store is lost; the state up to slot {} must come from"
+                            + " the other members",
                     settings.node(),
                     trimmedUpTo);
         } else if (held < trimmedUpTo) {
@@ -101,8 +103,9 @@ final class StateRestorer {
                     "the log of group " + settings.group() + " was trimmed up to slot " + trimmedUpTo
                             + ", but the newest snapshot in the storage of node " + settings.node() + " "
                             + (id == null ? "is gone" : "ends at slot " + id.slot())
-                            + ": a snapshot file, or the state machine's own store, was removed, or replaced by an older one. Put it"
-                            + " back. If it is lost, this member is lost, too; the others go on as long as they are a majority",
+                            + ": a snapshot file or the state machine's own store was removed or replaced by an older"
+                            + " one. Put it back. If it is lost, this member is lost too; the others continue as long"
+                            + " as they are a majority",
                     null);
         }
         return new StateAtStart(held, Snapshots.View.NONE);
@@ -153,7 +156,7 @@ final class StateRestorer {
             if (!isOfNoUse(e) || id.equals(store.latest(settings.group()))) {
                 throw e;
             }
-            LOG.warn("the snapshot of slot {} cannot be used, an older one is tried", id.slot(), e);
+            LOG.warn("the snapshot of slot {} cannot be used; trying an older one", id.slot(), e);
             Snapshots.View older = restoreNewest(held);
             if (older == null) {
                 throw e;
@@ -163,11 +166,10 @@ final class StateRestorer {
     }
 
     /**
-     * The only member cannot fetch the contents of an unreadable snapshot from a peer, but its next start may be able
-     * to read it.
-     *
-     * @throws StorageException {@code IO_FAILED} if there is such a snapshot, and the restored state does not reach the
-     *     log
+     * Fails the start if a snapshot that was unreadable has become readable. The only member cannot fetch the state
+     * from a peer, but its next start may be able to read the snapshot.
+     * @throws StorageException {@code IO_FAILED} if there is such a snapshot, and the restored state ends before the
+     *     log begins
      */
     private void checkAllWasRead(long restored) throws StorageException {
         boolean alone = execution.members().now().isOnly(settings.node());

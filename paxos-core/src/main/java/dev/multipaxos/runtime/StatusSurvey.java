@@ -24,7 +24,7 @@ final class StatusSurvey {
     private final Transport transport;
     private final Bytes hello;
 
-    /** The greeting names the cluster, so that a node of another cluster at a member's address refuses the request. */
+    /** The handshake names the cluster, so that a node of another cluster at a member's address refuses the request. */
     StatusSurvey(Transport transport, Bytes hello) {
         this.transport = transport;
         this.hello = hello;

@@ -101,7 +101,7 @@ public final class SteppedNode<C, R> {
         return parts.mailbox().hasMail();
     }
 
-    /** {@return when a turn is due though nothing has arrived, on the clock of {@link TimeSource#nanoTime}} */
+    /** {@return when a turn is due even without events, on the clock of {@link TimeSource#nanoTime}} */
     public long nextTickNanos() {
         return parts.loop().nextTickNanos();
     }
@@ -119,9 +119,8 @@ public final class SteppedNode<C, R> {
     }
 
     /**
-     * Appends the records that wait. {@link #sync} must follow before the next records.
-     *
-     * @throws StorageException if they cannot be written
+     * Appends the pending records. {@link #sync} must be called before the next write.
+     * @throws StorageException if the records cannot be written
      */
     public void write() throws StorageException {
         parts.storage().write();

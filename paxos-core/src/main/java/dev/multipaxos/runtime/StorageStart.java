@@ -118,7 +118,7 @@ final class StorageStart {
             execution.members().foundAnew(ProtocolNumbers.configuration(founding.record()));
         }
         if (founding.record().quorumSystem().equals(FoundingRecord.ZONES)) {
-            execution.levels().raise("What the cluster was founded with", Levels.ZONES);
+            execution.levels().raise("The bootstrap configuration", Levels.ZONES);
         }
         forgetRefusal();
         Durable durable = replay.finish();
@@ -132,7 +132,8 @@ final class StorageStart {
         vouchFor(begin.slot(), standing);
         long lifeId = lifeId(time);
         LOG.info(
-                "node {} opened storage {} for the {}. time{}: began behind slot {}, executed up to slot {}, {} more held, in {} ms",
+                "node {} opened storage {} (boot count {}{}): started after slot {}, executed up to slot"
+                        + " {}, {} entries not yet executed, in {} ms",
                 settings.node(),
                 Long.toHexString(opened.storageId()),
                 opened.bootCount(),
@@ -179,20 +180,23 @@ final class StorageStart {
                     StorageException.Code.FOREIGN,
                     "the state machine's own store holds slot " + begun + ", but the directory of node "
                             + settings.node() + " was " + origin.text()
-                            + ": it is the store of the cluster before. Start with an empty one; the directory has all that it needs",
+                            + ": the store belongs to the previous cluster. Start with an empty store; the directory"
+                            + " contains the complete state",
                     null);
         } else if (executed < origin.slot()) {
             throw new StorageException(
                     StorageException.Code.DAMAGED,
                     "the directory of node " + settings.node() + " was to be " + origin.text() + ", but ends with slot "
                             + executed
-                            + ": that was not finished, or its disk has lost something. Empty it, and restore it again",
+                            + ": the restore did not finish, or the disk has lost data. Empty the directory, and"
+                            + " restore it again",
                     null);
         }
     }
 
     /**
-     * Runs before any application state is accessed, because the state machine's store may also be of a later version.
+     * Checks that this version supports the storage, and that no refusal is recorded. Runs before any application state
+     * is accessed, because the state machine's store may also have been written by a later version.
      */
     private void checkRequired() throws StorageException {
         Bytes required = storage.required();
@@ -204,13 +208,14 @@ final class StorageStart {
                     throw new StorageRefused(
                             StorageRefused.Reason.DIFFERENT_STATE,
                             requirement.refusal() + " (started with " + storage
-                                    + "). If you know that its state is the right one, start this node once with forgetRefusal(true)");
+                                    + "). If you know that this node's state is the correct one, start this node once"
+                                    + " with forgetRefusal(true)");
                 }
                 throw new StorageRefused(
                         StorageRefused.Reason.OLD_COPY,
                         requirement.refusal() + " (started with " + storage
-                                + "). If it was no member that refused it, but a copy"
-                                + " of the whole cluster, end that copy, and start this node once with forgetRefusal(true)");
+                                + "). If the refusal came from a copy of the whole cluster and not from a real"
+                                + " member, stop that copy, and start this node once with forgetRefusal(true)");
             }
         } catch (WireException e) {
             throw new StorageException(
@@ -229,7 +234,8 @@ final class StorageStart {
                 storage.require(requirement.levels().encode());
             }
         } catch (WireException e) {
-            throw new IllegalStateException("it was read before", e);
+            throw new IllegalStateException(
+                    "the storage requirement was decoded earlier, but cannot be decoded now", e);
         }
     }
 
@@ -327,9 +333,9 @@ final class StorageStart {
         storage.sync();
         storage.foundAnew(corrected.encoded());
         LOG.info(
-                "node {} has never voted, and is founded anew: {}",
+                "node {} has never voted, so its bootstrap configuration is replaced: {}",
                 settings.node(),
-                Founding.differences(founded.record(), "at the founding", corrected.record(), "now"));
+                Founding.differences(founded.record(), "at bootstrap", corrected.record(), "now"));
     }
 
     /** Lost data can only be fetched from other members, so the start fails if there are none. */
@@ -341,7 +347,7 @@ final class StorageStart {
         String what = durable.isRebuilding()
                 ? "slots " + (durable.executed() + 1) + " to " + durable.base()
                         + " are chosen and have to be executed again"
-                : "what it voted for in " + durable.unknown() + " is not known";
+                : "its votes in " + durable.unknown() + " are unknown";
         if (isAlone() && execution.isDurable() && durable.executed() == 0) {
             throw new StorageException(
                     StorageException.Code.DAMAGED,
@@ -354,12 +360,13 @@ final class StorageStart {
                     StorageException.Code.DAMAGED,
                     "the disk of node " + settings.node()
                             + " has lost records or the snapshot, and no other member has them: " + what
-                            + ". Bring the directory back as it was. If there is only an older copy of the whole directory, the node"
-                            + " starts with that, without what was executed since",
+                            + ". Restore the directory to its previous state. If only an older copy of the whole"
+                            + " directory exists, the node can start from it, but loses the commands executed since",
                     null);
         }
         LOG.warn(
-                "node {} has lost records or the snapshot on its disk, and gets them from the other members: {}",
+                "node {} has lost records or the snapshot on its disk, and fetches them from the other"
+                        + " members: {}",
                 settings.node(),
                 what);
     }

@@ -15,14 +15,14 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Verifies at startup that the store of a {@link DurableStateMachine} belongs to the node's data directory, before
- * anything is applied to the store or recorded about it.
+ * Verifies at startup that the store of a {@link DurableStateMachine} belongs to the node's data directory, before any
+ * command is applied to the store or any record about it is written.
  *
  * <ul>
- *   <li>A store with a binding must name this storage and this cluster.
- *   <li>A store of an earlier version has no binding. The directory must have a log, and the store's log time must not
- *       contradict the timestamps in that log.
- *   <li>Existing data can only be the initial state of a cluster that this node bootstraps alone.
+ * <li>A store with a binding must name this storage and this cluster.
+ * <li>A store of an earlier version has no binding. The directory must have a log, and the store's log time must not
+ *     contradict the timestamps in that log.
+ * <li>Existing data can only be the initial state of a cluster that this node bootstraps alone.
  * </ul>
  */
 final class StoreCheck {
@@ -68,7 +68,7 @@ final class StoreCheck {
                 ? Kind.EXISTING_DATA
                 : opened > 0 && binding == null ? Kind.UNBOUND : Kind.VERIFIED;
         this.hasLog = trimmedUpTo > 0 || (kind != Kind.VERIFIED && hasSnapshot());
-        // A store with a slot but without entries of the library was numbered by the application, not by another log.
+        // If a store has a slot but none of the library's entries, the application assigned that slot, not another log.
         this.mayBootstrap =
                 isOnlyFounder(founding.told()) && execution.identity().instanceId() == InstanceId.PENDING;
         if (binding != null && (binding.storageId() != storageId || binding.cluster() != founding.cluster())) {
@@ -149,7 +149,10 @@ final class StoreCheck {
         }
     }
 
-    /** Log time is the highest timestamp of all applied batches. A vote under a snapshot may not have been chosen. */
+    /**
+     * Collects the highest timestamp of the chosen batches, which determines log time. Votes in slots that a snapshot
+     * covers are skipped, because their values may not have been chosen.
+     */
     private void noteChosen(long upTo) {
         chosenUpTo = Math.max(chosenUpTo, upTo);
         votedMillis.headMap(installed, true).clear();

@@ -28,14 +28,14 @@ final class UsedMachines {
             this.node = node;
         }
 
-        /** The start has succeeded. */
+        /** Records that the start has succeeded. */
         void runs(NodeRuntime<?, ?> started) {
             synchronized (USES) {
                 runtime = new WeakReference<>(started);
             }
         }
 
-        /** The start has failed. */
+        /** Records that the start has failed. */
         void failed(boolean executed) {
             synchronized (USES) {
                 ended = !executed || machine.get() instanceof DurableStateMachine;
@@ -54,11 +54,11 @@ final class UsedMachines {
 
         private String problem() {
             String one = "the state machine, a " + name() + ", ";
-            String other = ": give each start() an object of its own, here and when it is tried again";
+            String other = ": pass a new instance to each start(), including retries";
             return isRunning()
                     ? one + "is in use by node " + node + ", which runs in this process" + other
                     : one + "was given to an earlier start() of node " + node
-                            + " and may hold what that has executed, which would be executed twice" + other;
+                            + " and may already contain executed commands, which would be executed twice" + other;
         }
 
         private String name() {

@@ -17,29 +17,29 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Gathers commands while slots are in flight, and closes a batch as soon as the pipeline has room: the busier the disk, the
- * larger the batches, without a timer ({@code docs/internals/protocol.md} §11). Owned by the event loop.
+ * Collects commands while slots are in flight, and closes a batch as soon as the pipeline has capacity. Batches
+ * therefore grow with the load on the disk, without a timer ({@code docs/internals/protocol.md} §11). Owned by the
+ * event loop.
  */
 public final class Batcher {
 
-    /** Where commands that others sent came from; is told when they leave the batcher. */
+    /** The sender of remote commands. It is notified when its commands leave the batcher. */
     interface Origin {
         /**
-         * Some of its commands are in a slot.
-         *
-         * @param bytes how many bytes of them
+         * Reports that some of the sender's commands were proposed in a slot.
+         * @param bytes the size of those commands
          */
         void proposed(int bytes);
 
         /**
-         * Some of its commands were thrown away and never entered a slot: this node leads no more, or its disk is full.
-         *
-         * @param bytes how many bytes of them
+         * Reports that some of the sender's commands were dropped before entering a slot, because this node is no
+         * longer the leader or its disk is full.
+         * @param bytes the size of those commands
          */
         void dropped(int bytes);
     }
 
-    /** What waits: one command of this node's own, or a piece of what others sent. */
+    /** A queue entry: either one local command or a run of remote commands. */
     private record Chunk(
             @Nullable Command command,
             @Nullable ProposeCall<?> call,
@@ -53,10 +53,10 @@ public final class Batcher {
         }
     }
 
-    /** While so many slots are in flight a batch that is not full waits for one of them. */
+    /** While this many slots are in flight, a batch that is not full waits until one of them is chosen. */
     static final int SLOTS_IN_FLIGHT = 4;
 
-    /** Stamps are in milliseconds: the clocks need not be read more often. */
+    /** The minimum interval between clock reads. Timestamps have a resolution of one millisecond. */
     private static final long LOOK_NANOS = 1_000_000;
 
     private final int batchBytes;
@@ -67,7 +67,7 @@ public final class Batcher {
     private final List<Chunk> closing = new ArrayList<>();
     private long waitingBytes;
     private boolean isCrowded;
-    private long lookedNanos; // when the clocks were read; 0, which may be in the future, before the first time
+    private long lookedNanos; // when the clocks were last read; initially 0, which may lie in the future
 
     /** Creates a batcher for a log without sessions, which needs no grace after an outage. */
     public Batcher(int batchBytes, Room room, StampClock clock) {
@@ -81,12 +81,12 @@ public final class Batcher {
         this.clock = clock;
     }
 
-    /** Learns which sessions are open. */
+    /** Receives the ids of the open sessions. */
     public void onOpenSessions(List<Long> ids) {
         clock.onOpenSessions(ids);
     }
 
-    /** Adds a command of this node; the call, if it is one, keeps its room. */
+    /** Adds a local command. Its call, if any, remains counted against the budget. */
     public void add(Command command, @Nullable ProposeCall<?> call) {
         if (call != null) {
             call.inBatcher();
@@ -94,7 +94,10 @@ public final class Batcher {
         add(new Chunk(command, call, Bytes.EMPTY, null, 0, Commands.encodedBytes(command)));
     }
 
-    /** Adds a piece of what others sent, no larger than a batch or a single command, for which room was taken. */
+    /**
+     * Adds remote commands that were already counted against the budget. They must fit into one batch, unless they are
+     * a single command.
+     */
     public void add(Bytes commands, int count, Origin origin) {
         add(new Chunk(null, null, commands, origin, count, commands.length()));
     }
@@ -105,9 +108,8 @@ public final class Batcher {
     }
 
     /**
-     * Proposes what the pipeline has room for.
-     *
-     * @return whether anything was proposed
+     * Proposes as many batches as the pipeline allows.
+     * @return whether a value was proposed
      */
     public boolean propose(Driver driver, long nowNanos) {
         Replica replica = driver.replica();
@@ -144,13 +146,13 @@ public final class Batcher {
             }
         }
         if (!proposed && waiting.isEmpty() && replica.isLeader() && clock.isTimerDue()) {
-            clock.renewal().sayTime(); // no command will, as far as anybody knows
+            clock.renewal().sayTime(); // no command is waiting that would advance log time
             proposed = renewSessions(driver);
         }
         return proposed;
     }
 
-    /** Proposes a batch of its own, before all that waits; there must be an open slot. */
+    /** Proposes a separate batch ahead of all waiting commands. The window must have a free slot. */
     public void proposeNow(Driver driver, Bytes batch, long nowNanos) {
         lookAtClock(driver.replica(), nowNanos);
         long stamp = grace == null || grace.permitsCurrentTime(driver.replica(), nowNanos)
@@ -173,7 +175,7 @@ public final class Batcher {
         }
     }
 
-    /** Proposes what keeps all sessions alive while log time catches up, in batches of its own. */
+    /** Proposes separate batches that keep all sessions alive while log time catches up. */
     private boolean renewSessions(Driver driver) {
         Replica replica = driver.replica();
         Renewal renewal = clock.renewal();
@@ -187,7 +189,7 @@ public final class Batcher {
         return proposed;
     }
 
-    /** Takes one batch out; empty if nobody waits for any of it any more. */
+    /** Removes and returns the next batch. It is empty if all its calls have already ended. */
     private Bytes close(long nowNanos) {
         int size = 0;
         for (Chunk next = waiting.peek(); next != null; next = waiting.peek()) {
@@ -239,16 +241,16 @@ public final class Batcher {
         }
     }
 
-    /** Lets go of this node's own calls that ended meanwhile: what has room no more must not wait on. */
+    /** Removes local calls that have ended. They no longer count against the budget, so they must not stay queued. */
     public void forgetEnded() {
         waiting.removeIf(chunk -> {
-            boolean over = chunk.isOver(); // asked once: the apply thread may end it meanwhile
+            boolean over = chunk.isOver(); // read only once, because the apply thread may end the call concurrently
             waitingBytes -= over ? chunk.bytes() : 0;
             return over;
         });
     }
 
-    /** Throws everything away, because this node leads no more; its own calls are here again. */
+    /** Drops all commands, because this node is no longer the leader. Local calls are marked for resending. */
     public void clear() {
         clock.renewal().drop();
         if (grace != null) {
@@ -265,7 +267,7 @@ public final class Batcher {
         waitingBytes = 0;
     }
 
-    /** Throws away what others sent, because nothing can be taken for a while. */
+    /** Drops the remote commands, because this node temporarily cannot accept values. */
     public void shed() {
         for (Chunk chunk : waiting) {
             if (chunk.origin() != null) {
@@ -285,7 +287,8 @@ public final class Batcher {
     }
 
     /**
-     * Says whether other groups keep disk and network busy. Then a second slot in flight only makes batches smaller.
+     * Sets whether other groups keep the disk and network busy. In that case a second slot in flight only makes the
+     * batches smaller.
      */
     public void crowded(boolean now) {
         isCrowded = now;
@@ -296,7 +299,7 @@ public final class Batcher {
         return waiting.isEmpty();
     }
 
-    /** {@return as {@link StampClock#dueInMillis}} */
+    /** {@return the result of {@link StampClock#dueInMillis}} */
     public long dueInMillis() {
         return clock.dueInMillis();
     }

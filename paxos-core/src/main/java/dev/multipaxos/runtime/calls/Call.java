@@ -11,16 +11,16 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A call of the application that waits for its end: exactly one of an answer and a failure, whichever thread comes first.
+ * A pending call of the application. It completes exactly once, with a result or a failure; the first thread to
+ * complete it wins.
  *
- * <p>On the thread that runs the state machine the future is completed at once, as nothing else is quick enough for every answer;
- * elsewhere by {@link Callbacks}, since what an application has chained to it may take its time.
- *
- * @param <T> what is answered
+ * <p>The apply thread completes the future directly, because a thread handoff for every result would be too slow. Other
+ * threads complete it through {@link Callbacks}, because the stages that the application has chained to it may be slow.
+ * @param <T> the result type
  */
 public abstract class Call<T> implements Mail<CallEvents> {
 
-    /** Who wants to know how the call ends, and when it began. */
+    /** The meters that record the call's outcome, and the call's start time. */
     private record Measure(Meters meters, Meters.Begun begun) {}
 
     private final AtomicBoolean over = new AtomicBoolean();
@@ -28,15 +28,14 @@ public abstract class Call<T> implements Mail<CallEvents> {
     private final int bytes;
     private final long deadlineNanos;
     private CompletableFuture<T> future = new CompletableFuture<>();
-    private @Nullable Callbacks callbacks; // null: whoever ends the call runs them
-    private @Nullable Measure measure; // null: nobody does
+    private @Nullable Callbacks callbacks; // if null, the thread that ends the call runs the callbacks
+    private @Nullable Measure measure; // null if the call is not measured
 
     /**
-     * Makes a call that has already taken its room.
-     *
-     * @param room where it took room for one call
-     * @param bytes the size for which it did
-     * @param deadlineNanos when it fails, on the clock of {@link System#nanoTime}
+     * Creates a call that has already been counted against its budget.
+     * @param room that budget
+     * @param bytes the size that was counted
+     * @param deadlineNanos when the call times out, on the clock of {@link System#nanoTime}
      */
     Call(Room room, int bytes, long deadlineNanos) {
         this.room = room;
@@ -48,13 +47,13 @@ public abstract class Call<T> implements Mail<CallEvents> {
         return future;
     }
 
-    /** Says who runs what is chained to the future. Before anybody else knows the call. */
+    /** Sets the executor for the stages chained to the future. Must be called before the call is published. */
     public void tellBy(Callbacks by) {
         callbacks = by;
         future = new CallFuture<>(endsOnSnapshots() ? by.endingSnapshots : by.endingCalls);
     }
 
-    /** Begins to measure how long it takes, if anybody wants to know. Before anybody else knows the call. */
+    /** Starts measuring the latency if a meter is registered. Must be called before the call is published. */
     public void measureBy(Meters meters) {
         Meters.Begun begun = meters.call();
         if (begun != null) {
@@ -99,16 +98,19 @@ public abstract class Call<T> implements Mail<CallEvents> {
         }
     }
 
-    /** Fails before anybody has its future. */
+    /** Fails the call before its future has been returned to the caller. */
     public final void refuse(Throwable cause) {
         over.set(true);
         tellFailure(cause);
     }
 
-    /** Fails because the deadline has passed. */
+    /** Fails the call because its deadline has passed. */
     public abstract void expire();
 
-    /** Until its end is told a call has its room: what waits for slow callbacks stays bounded. */
+    /**
+     * Completes the future. The budget is released only here, which bounds the number of calls that wait for slow
+     * callbacks.
+     */
     private void tell(T answer) {
         room.leave(1, bytes);
         Measure by = measure;
@@ -116,12 +118,12 @@ public abstract class Call<T> implements Mail<CallEvents> {
             long nanos = by.meters().since(by.begun());
             by.meters().tell(meter -> answered(meter, nanos));
         }
-        InterruptFlag.clearOnNodeThread(); // a read function or a codec may have left it set
+        InterruptFlag.clearOnNodeThread(); // a read function or a codec may have left the interrupt flag set
         future.complete(answer);
         InterruptFlag.clearOnNodeThread();
     }
 
-    /** Tells a meter how long it took to an answer, if the call is of a kind that is measured. */
+    /** Reports the latency of a successful call to a meter, if this kind of call is measured. */
     void answered(NodeMeter meter, long nanos) {}
 
     private void tellFailure(Throwable cause) {

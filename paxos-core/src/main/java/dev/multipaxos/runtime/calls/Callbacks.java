@@ -18,11 +18,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs what an application has chained to its calls where the event loop ends them: one after the other on a thread of its own, and if
- * one does not come back for a moment, as it waits for something, the rest on another. There are such threads only while there is
- * something for them ({@code docs/decisions/0031}).
+ * Runs the stages that the application has chained to calls that the event loop completes. They run in order on a
+ * separate thread. If one blocks for more than a moment, another thread runs the remaining ones. The threads exist only
+ * while there is work ({@code docs/decisions/0031}).
  *
- * <p>Before {@link #begin}, and so in a node without threads, everything runs on the thread that brings it. Thread-safe.
+ * <p>Before {@link #begin}, and therefore always in a node without threads, each callback runs on the thread that
+ * submits it. Thread-safe.
  */
 public final class Callbacks {
     private static final Logger LOG = LoggerFactory.getLogger(Callbacks.class);
@@ -31,43 +32,42 @@ public final class Callbacks {
     private static final long IDLE_SECONDS = 1;
 
     private final Queue<Runnable> waiting = new ConcurrentLinkedQueue<>();
-    private final AtomicBoolean served = new AtomicBoolean(); // a thread takes what waits, or is in what it took
-    private final AtomicBoolean watched = new AtomicBoolean(); // a thread sees to it that one does
+    private final AtomicBoolean served = new AtomicBoolean(); // a thread is draining the queue or running a callback
+    private final AtomicBoolean watched = new AtomicBoolean(); // a watchdog thread checks that the queue makes progress
     private final AtomicLong taken = new AtomicLong();
-    final BooleanSupplier endingCalls = this::isEndingCalls; // one object, not one for each call
+    final BooleanSupplier endingCalls = this::isEndingCalls; // allocated once, not per call
     final BooleanSupplier endingSnapshots = this::isEndingSnapshots;
     private final Job apply;
     private final Job snapshots;
     private volatile @Nullable ThreadPoolExecutor threads;
 
     /**
-     * Begins without threads.
-     *
-     * @param apply what runs the state machine
-     * @param snapshots what writes snapshots
+     * Creates an instance that has no threads yet.
+     * @param apply the job that runs the state machine
+     * @param snapshots the job that writes snapshots
      */
     public Callbacks(Job apply, Job snapshots) {
         this.apply = apply;
         this.snapshots = snapshots;
     }
 
-    /** {@return whether this is the thread that answers commands and reads} */
+    /** {@return whether the calling thread is the one that completes commands and reads} */
     boolean isEndingCalls() {
         return NodeThread.isDoing(apply);
     }
 
-    /** {@return whether this is one of the threads without which no snapshot is taken} */
+    /** {@return whether the calling thread is needed to take a snapshot} */
     private boolean isEndingSnapshots() {
         return NodeThread.isDoing(apply) || NodeThread.isDoing(snapshots);
     }
 
-    /** From now on callbacks have threads. Before the node has any. */
+    /** Moves callbacks to separate threads. Must be called before the node's threads start. */
     public void begin(ThreadFactory factory) {
         threads = new ThreadPoolExecutor(
                 0, Integer.MAX_VALUE, IDLE_SECONDS, TimeUnit.SECONDS, new SynchronousQueue<>(), factory);
     }
 
-    /** Has something run soon, behind what came before it. */
+    /** Schedules a callback to run after those that were submitted earlier. */
     public void execute(Runnable callback) {
         ThreadPoolExecutor by = threads;
         if (by == null) {
@@ -76,14 +76,17 @@ public final class Callbacks {
         }
         waiting.add(callback);
         if (served.compareAndSet(false, true) && !begins(by, this::serve)) {
-            serve(); // late answers are better than none
+            serve(); // no thread could be started, so run the callbacks here
         }
         if (watched.compareAndSet(false, true) && !begins(by, () -> watch(by))) {
             watched.set(false);
         }
     }
 
-    /** {@return whether a thread does it; the machine may have no room for another one, which is no reason to stop a node} */
+    /**
+     * Starts work on a thread, and returns whether that succeeded. Failing to create a thread is no reason to stop the
+     * node.
+     */
     private static boolean begins(ThreadPoolExecutor by, Runnable work) {
         try {
             by.execute(work);
@@ -100,7 +103,7 @@ public final class Callbacks {
                 taken.incrementAndGet();
                 try {
                     InterruptFlag.isolate(next);
-                } catch (Throwable thrown) { // by what overrides a future's methods, for instance
+                } catch (Throwable thrown) { // for example from an overridden method of a future
                     LOG.warn("a callback threw", thrown);
                 }
             }
@@ -108,7 +111,7 @@ public final class Callbacks {
         } while (!waiting.isEmpty() && served.compareAndSet(false, true));
     }
 
-    /** Lets another thread go on whenever nothing is taken though something waits. */
+    /** Starts another thread whenever callbacks are waiting and the queue makes no progress. */
     private void watch(ThreadPoolExecutor by) {
         do {
             while (!waiting.isEmpty()) {
@@ -122,7 +125,7 @@ public final class Callbacks {
         } while (!waiting.isEmpty() && watched.compareAndSet(false, true));
     }
 
-    /** Little more will come: threads with nothing to do end at once. */
+    /** Prepares for shutdown: idle threads end immediately from now on. */
     public void finish() {
         ThreadPoolExecutor by = threads;
         if (by != null) {

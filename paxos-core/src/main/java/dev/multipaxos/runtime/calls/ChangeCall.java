@@ -16,12 +16,12 @@ public final class ChangeCall extends Call<Set<Integer>> implements MembershipCh
     private final Members.Request request;
     private final long id;
     private volatile MembershipChange.Progress progress =
-            new MembershipChange.Progress(Stage.WAITING, 0, 0, "no leader has answered yet");
+            new MembershipChange.Progress(Stage.WAITING, 0, 0, "no leader has responded yet");
     private volatile boolean cancelled;
     // The membership version when the loop first saw the call. The loop owns this and the following fields.
     private long base = -1;
     private final AskedLeaders leaders;
-    private boolean proposed; // according to a leader or the log
+    private boolean proposed; // a leader or the log has reported the change as proposed
 
     public ChangeCall(Room room, Members.Request request, long id, long deadlineNanos) {
         super(room, 0, deadlineNanos);
@@ -139,7 +139,7 @@ public final class ChangeCall extends Call<Set<Integer>> implements MembershipCh
     public void expire() {
         if (proposed) {
             fail(new PaxosException.OutcomeUnknown(
-                    "the deadline passed while the change of the members was in the log; it goes on"
+                    "the deadline passed while the membership change was in the log; the change continues"
                             + leaders.again()));
         } else {
             endWithout(reason());
@@ -148,6 +148,6 @@ public final class ChangeCall extends Call<Set<Integer>> implements MembershipCh
 
     /** {@return why a change waits for a node} */
     public static String reason(int node, long slots) {
-        return slots == 0 ? "node " + node + " does not answer" : "node " + node + " still lacks " + slots + " slots";
+        return slots == 0 ? "node " + node + " does not respond" : "node " + node + " still lacks " + slots + " slots";
     }
 }

@@ -108,7 +108,7 @@ public final class ClientOutcomes {
         }
         Connection connection = lastConnection;
         if (answer.length() + RESULT_OVERHEAD_BYTES > answerBytesMax) {
-            String text = "the command was executed, but its answer of " + answer.length()
+            String text = "the command was executed, but its result of " + answer.length()
                     + " bytes does not fit into a frame of " + answerBytesMax;
             add(connection, command, Status.QUERY_FAILED, Bytes.utf8(text));
         } else {

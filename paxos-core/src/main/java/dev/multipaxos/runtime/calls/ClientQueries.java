@@ -145,7 +145,7 @@ final class ClientQueries {
         public void expire(String why) {
             if (known == 0) {
                 end(Status.UNKNOWN, Bytes.EMPTY);
-            } else if (waits) { // nothing has changed
+            } else if (waits) { // the result has not changed
                 end(Status.UNKNOWN, Bytes.EMPTY);
                 apply.run(() -> execution.watches().remove(topic, this));
             } else if (over.compareAndSet(false, true)) { // this member cannot confirm the current result
@@ -189,7 +189,7 @@ final class ClientQueries {
             if (answer.length() > answerBytesMax) {
                 end(
                         Status.QUERY_FAILED,
-                        clipped("the answer of " + answer.length() + " bytes does not fit into a frame of "
+                        clipped("the result of " + answer.length() + " bytes does not fit into a frame of "
                                 + answerBytesMax));
                 return true;
             }

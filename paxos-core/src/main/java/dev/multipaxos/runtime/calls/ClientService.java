@@ -30,14 +30,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Serves clients that are no members: takes commands while this node leads, and says so when it does not; queries go to
- * {@link ClientQueries}. What a client may have waiting here is bounded, for each and for all. Owned by the event loop; results
- * come from the apply thread ({@link ClientOutcomes}).
+ * Serves remote clients. It accepts commands while this node leads, and otherwise responds that it is not the leader.
+ * Queries are passed to {@link ClientQueries}. Pending requests are bounded, both per client and in total. Owned by the
+ * event loop; the apply thread sends the results ({@link ClientOutcomes}).
  */
 public final class ClientService {
     private static final Logger LOG = LoggerFactory.getLogger(ClientService.class);
 
-    /** A client may have this part of all the room. */
+    /** One client may use at most the total budget divided by this number. */
     private static final int SHARE = 4;
 
     private final int node;
@@ -51,17 +51,17 @@ public final class ClientService {
     private final Batcher batcher;
     private final ClientQueries queries;
     private final Applier apply;
-    private final ClientOutcomes outcomes; // the apply thread's
+    private final ClientOutcomes outcomes; // owned by the apply thread
     private final CommandCheck check;
     private final Room room;
     private final Map<Long, Client> clients = new HashMap<>();
-    private String diskFull = ""; // empty: commands can be taken
+    private String diskFull = ""; // why commands are rejected; empty if they are accepted
     private @Nullable MemberDesk desk;
     private @Nullable OperatorDesk operators;
-    private Map<Integer, String> told = Map.of(); // where the members are, as clients were told
+    private Map<Integer, String> told = Map.of(); // the member addresses that were last sent to clients
     private long toldInstanceId;
 
-    /** What it works with. */
+    /** The service's collaborators. */
     public record Parts(
             Execution<?, ?> execution,
             Mailbox<? extends CallEvents> mailbox,
@@ -98,7 +98,7 @@ public final class ClientService {
         this.toldInstanceId = execution.identity().instanceId();
     }
 
-    /** Says who knows the members, and who works for operators. Before the first frame. */
+    /** Sets the handlers for membership and operator requests. Must be called before the first frame. */
     public void serveBy(MemberDesk by, OperatorDesk forOperators) {
         desk = by;
         operators = forOperators;
@@ -120,7 +120,7 @@ public final class ClientService {
             } else if (operators != null && message instanceof ClientMessage.Operate asked) {
                 onOperate(client, asked, operators);
             } else {
-                throw new WireException("a client says what only members say", null);
+                throw new WireException("a client sent a message that only members may send", null);
             }
         } catch (WireException e) {
             LOG.warn("closing client connection {}: {}", connection, e.getMessage());
@@ -145,11 +145,14 @@ public final class ClientService {
                 }
             });
         } else {
-            outbox.sendToClient(client.id, new ClientMessage.Operated(asked.id(), Status.OVERLOADED, "calls wait"));
+            outbox.sendToClient(
+                    client.id, new ClientMessage.Operated(asked.id(), Status.OVERLOADED, "too many calls are pending"));
         }
     }
 
-    /** A client repeats what it wants again and again, so that nothing is lost if there is no room. */
+    /**
+     * Handles a membership change request. It can be dropped if the budget is exhausted, because the client repeats it.
+     */
     private void onChange(Client client, Wish wish, int bytes, boolean leading, int leader) {
         if (!leading || client.caller.equals(Caller.ANYBODY)) {
             change(client, wish, null, leading, leader);
@@ -171,7 +174,10 @@ public final class ClientService {
                                 refusal == null ? by.change(wish) : takeBack(by, wish, refusal)));
     }
 
-    /** It may have been permitted before, and be in the log by now. */
+    /**
+     * Withdraws a change that the authorizer has denied. An earlier request for it may have been permitted, so it may
+     * already be in the log.
+     */
     private static WishProgress takeBack(MemberDesk by, Wish wish, String refusal) {
         WishProgress said = by.change(wish.takenBack());
         return said.refused() ? new WishProgress(wish.change(), 0, 0, refusal, true) : said;
@@ -209,7 +215,7 @@ public final class ClientService {
                 (pieces, leads, known) -> enter(client, id, count, bytes, pieces, leads, known));
     }
 
-    /** Commands were looked at: those that may enter the log wait for a slot from now on. */
+    /** Adds the commands that passed validation to the batcher, and rejects the others. */
     private void enter(Client client, long id, int count, int bytes, Pieces pieces, boolean leading, int leader) {
         boolean taken = leading && diskFull.isEmpty() && clients.get(client.id) == client;
         int kept = taken ? pieces.bytes() : 0;
@@ -236,13 +242,13 @@ public final class ClientService {
         }
     }
 
-    /** Says that nothing of a frame was taken, and who may take it. */
+    /** Responds that no command of a frame was accepted, and names the leader if it is known. */
     private void refuse(Client client, long frame, int leader) {
         outbox.sendToClient(
                 client.id, new ClientMessage.NotLeader(frame, leader, members.get(), leader == 0 ? diskFull : ""));
     }
 
-    /** Says why a command must not enter the log; null if it may. It asks the codec, which may take its time. */
+    /** Returns why a command must not enter the log, or null if it may. This calls the codec, which may be slow. */
     private @Nullable String problem(CommandReader command) {
         if (command.kind() == Command.Kind.RAISE) {
             return Forwarder.ONLY_A_LEADER;
@@ -251,12 +257,14 @@ public final class ClientService {
         }
         int taken = valueBytesMax.getAsInt();
         if (command.payloadBytes() > taken) {
-            return "a command of " + command.payloadBytes() + " bytes is larger than the cluster takes, " + taken;
+            return "a command of " + command.payloadBytes() + " bytes is larger than the cluster's limit of " + taken;
         }
         return execution.problem(node, command.payload());
     }
 
-    /** Judges the commands of a frame. If the client may not propose, it may do nothing to sessions either. */
+    /**
+     * Authorizes and validates the commands of a frame. A client that may not propose may not manage sessions either.
+     */
     private final class Permitted implements Pieces.Judge {
         private final Caller caller;
         private boolean wasAsked;
@@ -299,17 +307,16 @@ public final class ClientService {
     }
 
     /**
-     * From now on commands cannot be taken, or can again. Called before what waits is thrown away.
-     *
-     * @param trouble why they cannot; empty if they can
+     * Sets whether commands are rejected because the disk is full. Called before the waiting commands are dropped.
+     * @param trouble the reason for rejecting commands; empty if they are accepted
      */
     public void onRoom(String trouble) {
         diskFull = trouble;
     }
 
     /**
-     * Tells whoever has asked for the members when there are others, or they are elsewhere: those that a client knows
-     * may all be gone one day. Also reports the instance id once it is known. Now and then.
+     * Notifies subscribed clients when the members or their addresses change, because all the members that a client
+     * knows may eventually be replaced. Also reports the instance id once it is known. Called periodically.
      */
     public void tellMembers() {
         Map<Integer, String> now = members.get();
@@ -326,7 +333,7 @@ public final class ClientService {
         toldInstanceId = instanceId;
     }
 
-    /** Tells every client who leads, if it is not this node. */
+    /** Notifies the clients of the new leader, unless this node is the leader. */
     public void leaderChanged(boolean leading, int leader) {
         if (leading || clients.isEmpty()) {
             return;
@@ -341,13 +348,13 @@ public final class ClientService {
         }
     }
 
-    /** A connection. */
+    /** The state of a client connection. */
     private static final class Client {
         private final long id;
         private final Caller caller;
         private long waitingBytes;
         private boolean asksForMembers;
-        private boolean operates; // it expects one answer, and no news before that
+        private boolean operates; // an operator expects one response, and no notifications before it
 
         Client(long id, Caller caller) {
             this.id = id;
@@ -355,7 +362,7 @@ public final class ClientService {
         }
     }
 
-    /** What came in one frame. */
+    /** The commands that arrived in one frame. */
     private final class Frame implements Batcher.Origin {
         private final Client client;
         private final long id;
@@ -376,7 +383,8 @@ public final class ClientService {
         public void dropped(int bytes) {
             client.waitingBytes -= bytes;
             piecesKept--;
-            if (piecesKept == 0 && !diskFull.isEmpty()) { // else the client is told who leads, and submits again
+            // otherwise the client is notified of the new leader, and resubmits
+            if (piecesKept == 0 && !diskFull.isEmpty()) {
                 refuse(client, id, 0);
             }
         }

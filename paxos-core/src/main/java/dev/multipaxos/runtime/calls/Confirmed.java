@@ -42,7 +42,7 @@ final class Confirmed {
         }
         return ever
                 ? "; the state of this node may be " + (nanoTime.getAsLong() - askedNanos) / 1_000_000
-                        + " ms old, and the read takes " + ageNanos / 1_000_000 + " ms"
-                : ", and the state of this node was never confirmed since its start";
+                        + " ms old, and the read allows " + ageNanos / 1_000_000 + " ms"
+                : ", and the state of this node has not been confirmed since it started";
     }
 }

@@ -22,7 +22,7 @@ public final class Forwarder {
     private static final Logger LOG = NodeLog.of(Forwarder.class);
 
     /** The reason for rejecting a command that raises the levels and does not come from the leader. */
-    static final String ONLY_A_LEADER = "only a leader says what all members can read";
+    static final String ONLY_A_LEADER = "only the leader may raise the cluster's feature levels";
 
     private final int node;
     private final int frameBytes;
@@ -95,7 +95,10 @@ public final class Forwarder {
         try {
             commands = new CommandReader(forward.commands());
         } catch (WireException e) {
-            LOG.warn("what node {} forwarded cannot be read as commands, and is dropped: {}", from, e.getMessage());
+            LOG.warn(
+                    "dropping a frame forwarded by node {}, which cannot be read as commands: {}",
+                    from,
+                    e.getMessage());
             return;
         }
         int count = commands.count();
@@ -132,7 +135,8 @@ public final class Forwarder {
             }
         }
         if (!leading
-                || pieces.count() == 0) { // if all are rejected, this also informs senders that lack CommandRefused
+                // if all are rejected, this also informs senders that do not support CommandRefused
+                || pieces.count() == 0) {
             outbox.send(from, new Edge.ForwardRefused(id, false, leader));
             return;
         }

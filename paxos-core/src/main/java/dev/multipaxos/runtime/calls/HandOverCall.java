@@ -30,7 +30,7 @@ public final class HandOverCall extends Call<Integer> {
 
     /** Fails the call: the previous leader continues, or there is no leader. */
     public void refuse(String why) {
-        fail(new PaxosException.Unavailable("leadership was not handed over: " + why));
+        fail(new PaxosException.Unavailable("leadership was not transferred: " + why));
     }
 
     @Override

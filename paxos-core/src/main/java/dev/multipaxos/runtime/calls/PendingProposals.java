@@ -14,29 +14,28 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The calls of this node's application: gives each a number in the node's session, sends it to whoever leads, again if it must,
- * and ends it if its time is over. What the log has executed here is ended by {@link ProposalOutcomes}, on another thread: a call
- * is in the {@link ClientSession} before its command leaves, and whoever takes it out ends it.
+ * Tracks the local application's pending proposals. It assigns each a sequence number in the node's session, sends it
+ * to the leader, resends it if necessary, and fails it at its deadline. {@link ProposalOutcomes} completes executed
+ * commands on another thread. A call is added to the {@link ClientSession} before its command is sent, and the thread
+ * that removes it must complete it.
  *
  * <p>Owned by the event loop.
  */
 public final class PendingProposals {
 
-    /** Who takes commands now. */
+    /** The current destination of commands. */
     public interface Target {
         /** {@return whether there is a leader} */
         boolean exists();
 
         /**
-         * Sends a command to it.
-         *
-         * @param command the command
-         * @param call the call that waits for it; null if none does
+         * Sends a command to the leader.
+         * @param call the call that waits for the command; null if there is none
          */
         void send(Command command, @Nullable ProposeCall<?> call);
     }
 
-    /** The time between two submissions doubles up to this multiple of the first. */
+    /** The interval between two submissions doubles up to this multiple of the first interval. */
     private static final int RETRY_FACTOR_MAX = 32;
 
     private final LongSupplier nonces;
@@ -44,21 +43,19 @@ public final class PendingProposals {
     private final long keepAliveNanos;
 
     private final ArrayDeque<ProposeCall<?>> unnumbered = new ArrayDeque<>();
-    private final ArrayDeque<ProposeCall<?>> unsent = new ArrayDeque<>(); // numbered, and not under way
+    private final ArrayDeque<ProposeCall<?>> unsent = new ArrayDeque<>(); // numbered, but not in flight
     private final ClientSession<ProposeCall<?>> session;
-    private int openings; // how often the present leader was asked for a session
-    private long earliestDeadline = Long.MAX_VALUE; // no call's is earlier; relative to begun
+    private int openings; // the number of OPEN commands sent to the current leader
+    private long earliestDeadline = Long.MAX_VALUE; // a lower bound on all deadlines, relative to begun
     private final long begun;
-    private boolean lapses; // a session that is not used is given up, and not kept alive
+    private boolean lapses; // an idle session is abandoned instead of kept alive
 
     /**
-     * Begins without a session.
-     *
-     * @param session of this node, which is not open yet
-     * @param nonces draws numbers by which the answer to an {@code OPEN} is known
-     * @param retryNanos how long to wait before something is sent again
-     * @param rules of the session table
-     * @param nowNanos when it begins
+     * Creates an instance without an open session.
+     * @param session this node's session, which is not open yet
+     * @param nonces supplies random numbers that identify the result of an {@code OPEN}
+     * @param retryNanos how long to wait before resending a command
+     * @param rules the rules of the session table
      */
     public PendingProposals(
             ClientSession<ProposeCall<?>> session,
@@ -73,7 +70,7 @@ public final class PendingProposals {
         this.begun = nowNanos;
     }
 
-    /** From now on a session that is not used is given up, and the next call opens another. */
+    /** Lets an idle session expire from now on. The next call then opens a new session. */
     public void letSessionLapse() {
         lapses = true;
     }
@@ -83,23 +80,23 @@ public final class PendingProposals {
         return !unnumbered.isEmpty() || !unsent.isEmpty();
     }
 
-    /** {@return for how many nanoseconds at least no call reaches its deadline} */
+    /** {@return a lower bound on the time until a call reaches its deadline, in nanoseconds} */
     public long nanosToDeadline(long nowNanos) {
         return earliestDeadline - Math.max(0, nowNanos - begun);
     }
 
-    /** {@return whether no call is open} */
+    /** {@return whether no call is pending} */
     public boolean isIdle() {
         session.raiseFloor();
         return unnumbered.isEmpty() && session.floor() == session.next();
     }
 
-    /** {@return in how many nanoseconds the session has to be kept alive; {@link Long#MAX_VALUE} if never} */
+    /** {@return the nanoseconds until the session needs a keep-alive; {@link Long#MAX_VALUE} if never} */
     public long dueInNanos(long nowNanos) {
         return lapses || !session.isOpen() ? Long.MAX_VALUE : session.saidNanos() + keepAliveNanos + 1 - nowNanos;
     }
 
-    /** Gives back the memory that many open calls have needed. */
+    /** Releases memory that was allocated for a large number of pending calls. */
     public void shrink() {
         session.shrink();
     }
@@ -109,7 +106,7 @@ public final class PendingProposals {
         earliestDeadline = Math.min(earliestDeadline, call.deadlineNanos() - begun);
     }
 
-    /** Numbers what waits and sends what is not under way. Once a turn. */
+    /** Assigns sequence numbers to new calls, and sends the calls that are not in flight. Called once per turn. */
     public void submit(Target target, long nowNanos) {
         session.raiseFloor();
         if (lapses && session.floor() == session.next() && session.isSilent(nowNanos, keepAliveNanos)) {
@@ -132,7 +129,8 @@ public final class PendingProposals {
                 continue;
             }
             session.said(nowNanos);
-            long floor = Math.min(session.floor(), call.sequence()); // the apply thread may just end the call
+            // the apply thread may be completing the call right now
+            long floor = Math.min(session.floor(), call.sequence());
             target.send(new Command(Command.Kind.APPLY, session.id(), call.sequence(), floor, call.payload()), call);
         }
         if (session.isOpen() && session.isSilent(nowNanos, keepAliveNanos)) {
@@ -161,14 +159,14 @@ public final class PendingProposals {
         }
     }
 
-    /** The session was opened. */
+    /** Records that the session was opened. */
     public void onOpened(long asked, long opened) {
         if (session.opened(asked, opened)) {
             openings = 0;
         }
     }
 
-    /** The session is gone: its open calls end, later ones get a new one. */
+    /** Handles the expiry of the session: its pending calls fail, and later calls use a new session. */
     void onLost(long lost) {
         if (lost == session.id()) {
             session.lost(ProposeCall::expireSession);
@@ -176,14 +174,20 @@ public final class PendingProposals {
         }
     }
 
-    /** Another leader, or this node at a new ballot: what is away may be lost. The batcher was cleared before. */
+    /**
+     * Resends all calls after the leader or its ballot has changed, because commands in flight may be lost. The batcher
+     * must be cleared first.
+     */
     public void leaderChanged() {
         unsent.clear();
         openings = 0;
         session.forEach(this::sendAgain);
     }
 
-    /** Slots were skipped here, and with them perhaps answers: what is away is sent again, and the table answers it. */
+    /**
+     * Resends the commands in flight after this node has skipped slots, which may have contained their results. The
+     * session table returns the results of duplicates.
+     */
     public void sendAgain() {
         openings = 0;
         session.forEach(call -> {
@@ -194,8 +198,9 @@ public final class PendingProposals {
     }
 
     /**
-     * Sends again what a leader elsewhere has not dealt with in time; each time after twice as long, for it may well have it in
-     * its queue, and copies would make that longer. Once a tick, not while this node leads.
+     * Resends the commands that a remote leader has not handled in time. The timeout doubles each time, because the
+     * command may still be in the leader's queue, which duplicates would lengthen. Called once per tick, unless this
+     * node leads.
      */
     public void retry(long nowNanos) {
         session.forEach(call -> {
@@ -209,7 +214,10 @@ public final class PendingProposals {
         return Backoff.delay(retryNanos, RETRY_FACTOR_MAX * retryNanos, submissions - 1);
     }
 
-    /** A forward was refused before it entered a slot: if it was the only one, the call has never left. */
+    /**
+     * Handles a forward that was refused before it entered a slot. If it was a call's only submission, the call counts
+     * as never sent.
+     */
     public void forwardRefused(long id, long againNanos) {
         session.forEach(call -> {
             if (call.isAway() && call.forward() == id) {
@@ -219,14 +227,18 @@ public final class PendingProposals {
         });
     }
 
-    /** The leader can never take a command: its call ends now. It has never left, unless an earlier leader was sent it, too. */
+    /**
+     * Fails a call whose command the leader can never accept. The failure is definite unless the command was also sent
+     * to an earlier leader.
+     */
     public void commandRefused(Edge.CommandRefused refused) {
         ProposeCall<?> call = session.find(refused.sequence());
         if (call == null || call.session() != refused.session()) {
             return;
         }
         call.copyRefused();
-        if (call.forward() == refused.forward() && session.take(call)) { // else it is away once more
+        // otherwise the command has been resent and is in flight
+        if (call.forward() == refused.forward() && session.take(call)) {
             call.fail(
                     call.submissions() == 0
                             ? new PaxosException.NotExecuted("the command was refused: " + refused.why())
@@ -241,9 +253,8 @@ public final class PendingProposals {
     }
 
     /**
-     * Fails the calls whose deadline has passed; free while none has.
-     *
-     * @return whether there may have been some
+     * Fails the calls whose deadline has passed. This is cheap while no deadline has passed.
+     * @return whether any call may have expired
      */
     public boolean sweep(long nowNanos) {
         long now = nowNanos - begun;
@@ -257,7 +268,7 @@ public final class PendingProposals {
                 session.take(call);
             }
         });
-        unsent.removeIf(Call::isOver); // there may be no leader for long
+        unsent.removeIf(Call::isOver); // there may be no leader for a long time
         return true;
     }
 
@@ -271,7 +282,7 @@ public final class PendingProposals {
         return call.isOver();
     }
 
-    /** Fails what has never left, though it may wait in the batcher. What has left goes on to wait for its end. */
+    /** Fails the calls that were never submitted, including those in the batcher. Submitted calls remain pending. */
     public void refuse(Supplier<PaxosException> why) {
         unnumbered.forEach(call -> call.fail(why.get()));
         unnumbered.clear();
@@ -282,7 +293,7 @@ public final class PendingProposals {
         });
     }
 
-    /** Fails everything: the node stops. */
+    /** Fails all calls, because the node is stopping. */
     public void failAll(Ending ending) {
         for (ProposeCall<?> call : unnumbered) {
             call.fail(ending.exception(false));

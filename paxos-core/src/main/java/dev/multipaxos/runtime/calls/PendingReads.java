@@ -122,7 +122,7 @@ public final class PendingReads {
         if (!leaderless.isEmpty()) {
             askMembers(driver, mayAskMembers, nowNanos);
         }
-        renews &= asked.isEmpty(); // a request in flight also refreshes it
+        renews &= asked.isEmpty(); // a request in flight also refreshes the read index
         if (waiting.isEmpty() && askers.isEmpty() && !renews) {
             return;
         }
@@ -151,7 +151,7 @@ public final class PendingReads {
         }
     }
 
-    /** A leader uses its own confirmation round instead, which contacts just as many members. */
+    /** Starts a quorum read. A leader uses its own confirmation round instead, which contacts just as many members. */
     private void askMembers(Driver driver, BooleanSupplier mayAskMembers, long nowNanos) {
         if (driver.replica().isLeader() || !mayAskMembers.getAsBoolean()) {
             waiting.addAll(leaderless);
@@ -280,7 +280,7 @@ public final class PendingReads {
     }
 
     private String behind(ReadTask read) {
-        return "this node has executed up to slot " + apply.executedUpTo() + ", which is not far enough"
+        return "this node has only executed up to slot " + apply.executedUpTo() + ", which is not far enough"
                 + (read.terms().afterSlot() > apply.executedUpTo()
                         ? ": the bookmark names slot " + read.terms().afterSlot()
                         : "");
@@ -290,7 +290,7 @@ public final class PendingReads {
     void giveUp(Predicate<ReadTask> unwanted) {
         ready.forEach(read -> {
             if (!read.isOver() && unwanted.test(read)) {
-                read.expire("its client has gone");
+                read.expire("its client has disconnected");
             }
         });
     }

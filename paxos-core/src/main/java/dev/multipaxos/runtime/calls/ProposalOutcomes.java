@@ -17,7 +17,7 @@ import dev.multipaxos.wire.CommandReader;
  */
 public final class ProposalOutcomes {
 
-    /** The session was opened. */
+    /** Reports that the session was opened. */
     private record Opened(long nonce, long session) implements Mail<CallEvents> {
         @Override
         public void deliverTo(CallEvents loop) {
@@ -25,7 +25,7 @@ public final class ProposalOutcomes {
         }
     }
 
-    /** The session has expired. */
+    /** Reports that the session has expired. */
     private record Lost(long session) implements Mail<CallEvents> {
         @Override
         public void deliverTo(CallEvents loop) {

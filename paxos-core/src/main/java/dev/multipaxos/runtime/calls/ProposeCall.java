@@ -39,8 +39,8 @@ public final class ProposeCall<R> extends Call<R> implements NumberedCall {
     /** The id of the {@code Forward} that carries the command; 0 if it is not in flight or was not forwarded. */
     private long forward;
 
-    private long sentNanos; // when it was last sent
-    /** Whether it is held back until {@link #notBeforeNanos}. */
+    private long sentNanos; // when the command was last sent
+    /** Whether the command is held back until {@link #notBeforeNanos}. */
     private boolean held;
 
     private long notBeforeNanos;
@@ -158,7 +158,7 @@ public final class ProposeCall<R> extends Call<R> implements NumberedCall {
         return sentNanos;
     }
 
-    /** {@return whether it is not held back} */
+    /** {@return whether the command may be sent now} */
     boolean mayLeave(long nowNanos) {
         return !held || notBeforeNanos - nowNanos <= 0;
     }
@@ -201,12 +201,12 @@ public final class ProposeCall<R> extends Call<R> implements NumberedCall {
                 succeed(decoded);
             }
             case OUTSIDE_WINDOW ->
-                fail(new PaxosException.NotExecuted("the command was void: number " + sequence
-                        + " of its session is too far ahead of the oldest open one; propose it again"));
+                fail(new PaxosException.NotExecuted("the command was not executed: its sequence number " + sequence
+                        + " is too far ahead of the oldest pending command of its session; propose it again"));
             case SESSION_EXPIRED -> expireSession();
             default ->
                 fail(new PaxosException.OutcomeUnknown("command " + sequence + " of session " + session
-                        + " was executed, but its answer is gone: " + status));
+                        + " was executed, but its result is no longer available: " + status));
         }
     }
 
@@ -218,14 +218,15 @@ public final class ProposeCall<R> extends Call<R> implements NumberedCall {
         if (skipped) {
             fail(new PaxosException.SessionExpired(
                     "session " + session
-                            + " of this node expired while the node was so far behind that it took a snapshot; "
-                            + "command " + sequence + " of it may have been executed, and will not be any more",
+                            + " of this node expired while the node was so far behind that it installed a snapshot;"
+                            + " command " + sequence
+                            + " of the session may have been executed, but will not be executed in the future",
                     true));
             return;
         }
         fail(new PaxosException.SessionExpired(
-                "session " + session + " of this node expired before command " + sequence
-                        + " of it was executed; it was not executed and will not be: propose it again",
+                "session " + session + " of this node expired before its command " + sequence
+                        + " was executed; it was not executed and will not be: propose it again",
                 false));
     }
 
@@ -233,14 +234,14 @@ public final class ProposeCall<R> extends Call<R> implements NumberedCall {
     public void expire() {
         if (submissions > 0) {
             fail(new PaxosException.OutcomeUnknown(
-                    "no answer before the deadline: the command was sent to a leader and may "
-                            + "be executed, now or later"));
+                    "no result before the deadline: the command was sent to a leader and may be executed,"
+                            + " now or later"));
         } else {
             fail(new PaxosException.Unavailable(
-                    "the deadline passed while the command waited for a leader that takes it; it "
-                            + "was not executed and will not be (a leader needs a majority of the members, and "
-                            + "the first start of a cluster of nodes waits for its founders: "
-                            + "NodeStatus.membership().awaitedFounders())"));
+                    "the deadline passed while the command waited for a leader to accept it; it was not"
+                            + " executed and will not be (a leader needs a majority of the members, and the first"
+                            + " start of a cluster of nodes waits for its initial members:"
+                            + " NodeStatus.membership().awaitedFounders())"));
         }
     }
 }

@@ -72,7 +72,7 @@ public final class ReadCall<T> extends Call<T> implements ReadTask {
 
     @Override
     public void expire() {
-        expire("the node was busy with others");
+        expire("the node was busy with other calls");
     }
 
     @Override

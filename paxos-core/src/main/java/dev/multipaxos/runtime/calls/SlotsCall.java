@@ -43,6 +43,6 @@ public final class SlotsCall extends Call<List<LogSlot>> {
 
     @Override
     public void expire() {
-        fail(new PaxosException.Unavailable("the node did not get to showing its slots before the deadline"));
+        fail(new PaxosException.Unavailable("the deadline passed before the node could list its slots"));
     }
 }
