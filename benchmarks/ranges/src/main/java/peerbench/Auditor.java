@@ -6,7 +6,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.LongStream;
 import org.HdrHistogram.Histogram;
 
-/** A thread that sums all accounts in a view, ten times a second. Its figures are its own until it is closed. */
+/** A thread that sums all accounts in a view, ten times per second. Read its statistics only after closing it. */
 final class Auditor implements AutoCloseable {
     private static final long PERIOD_NANOS = 100_000_000;
 
@@ -38,7 +38,7 @@ final class Auditor implements AutoCloseable {
         return viewsPerSecond;
     }
 
-    /** Throws if a view has failed, or had a wrong total. */
+    /** Stops the thread. Throws if a view failed or had a wrong total. */
     @Override
     public void close() throws InterruptedException, ExecutionException {
         isOver = true;

@@ -21,12 +21,13 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /**
- * etcd: three nodes, and one channel to the leader that all clients share. A transfer reads both accounts in one call,
- * which asks no quorum, and writes them in a Txn that compares their revisions. One that loses brings the new values.
+ * Runs three etcd nodes, with one channel to the leader that all clients share. A transfer reads both accounts in one
+ * serializable request, which needs no quorum, and writes them in a Txn that compares their revisions. If the
+ * comparison fails, the Txn returns the current values for the retry.
  */
 final class EtcdBank implements Bank {
     private static final int NODES = 3;
-    private static final int PUTS_AT_ONCE = 100; // a Txn takes 128
+    private static final int PUTS_AT_ONCE = 100; // A Txn allows at most 128 operations.
 
     private final Path folder;
     private final List<Server> servers = new ArrayList<>();

@@ -22,14 +22,14 @@ import org.apache.ignite.transactions.TransactionIsolation;
 import org.apache.ignite.transactions.TransactionOptimisticException;
 
 /**
- * Apache Ignite: three servers that each have all accounts, and force their logs. All clients share one client node,
- * which calls the owner of a key directly; a thin client would go through one more server.
+ * Runs three Apache Ignite servers, which each store all accounts and fsync their logs. All clients share one client
+ * node, which contacts the owner of a key directly. A thin client would add a hop through another server.
  */
 final class IgniteBank implements Bank {
     private static final int NODES = 3;
-    private static final int PARTITIONS = 64; // each is a file that checkpoints force; the default is 1,024
+    private static final int PARTITIONS = 64; // Each is a file that checkpoints fsync. The default is 1,024.
 
-    /** Changed only while no transfer runs. */
+    /** May be changed only while no transfer is running. */
     volatile TransactionConcurrency concurrency = TransactionConcurrency.OPTIMISTIC;
 
     private final Path folder;
@@ -80,7 +80,7 @@ final class IgniteBank implements Bank {
         for (int conflicts = 0; ; conflicts++) {
             try (Transaction transaction =
                     client.transactions().txStart(concurrency, TransactionIsolation.SERIALIZABLE)) {
-                // in the order of their numbers, so that locks are never waited for in a circle
+                // Lock the accounts in ascending order to avoid deadlocks.
                 Map<Integer, Long> both = new TreeMap<>(cache.getAll(new TreeSet<>(List.of(from, to))));
                 boolean pays = both.get(from) >= amount;
                 if (pays) {
@@ -91,7 +91,7 @@ final class IgniteBank implements Bank {
                 transaction.commit();
                 return new Outcome(pays, conflicts);
             } catch (TransactionOptimisticException e) {
-                // another transfer was in the way
+                // The transfer conflicted with another one, so retry it.
             }
         }
     }

@@ -19,8 +19,9 @@ import org.apache.ignite.spi.discovery.tcp.TcpDiscoverySpi;
 import org.apache.ignite.spi.discovery.tcp.ipfinder.vm.TcpDiscoveryVmIpFinder;
 
 /**
- * A process that is a server of Ignite, and ends with its input. Its words: a folder, its index, and the addresses of
- * all servers. Each line of input is a number of accounts, and is answered with this node's own copies of them.
+ * An Ignite server process, which exits when its standard input is closed. The arguments are a directory, the server's
+ * index and the addresses of all servers. Each input line is a number of accounts, and the response lists their
+ * balances in this node's local replica.
  */
 final class IgniteNode {
     static final String CACHE = "accounts";
@@ -49,7 +50,9 @@ final class IgniteNode {
         }
     }
 
-    /** What servers and the client have in common: they know, and listen on, nothing but 127.0.0.1. */
+    /**
+     * Returns the configuration that the servers and the client share. They listen on and connect to 127.0.0.1 only.
+     */
     static IgniteConfiguration configuration(Path folder, int discoveryPort, List<String> servers) throws IOException {
         return new IgniteConfiguration()
                 .setWorkDirectory(folder.toString())

@@ -9,15 +9,15 @@ import java.util.Map;
 import java.util.concurrent.ThreadLocalRandom;
 import org.apache.ignite.transactions.TransactionConcurrency;
 
-/** The transactional maps that can be measured, and the steps of each. */
+/** Defines the transactional maps that can be measured, and the steps for each. */
 public final class Maps implements Comparison {
-    /** The same for every node that is a JVM. */
+    /** The heap options of every JVM node. */
     static final String[] HEAP = {"-Xms512m", "-Xmx2g"};
 
-    /** The warm-up of a system that is no JVM: only its driver has to be compiled. */
+    /** The warm-up time for a system that is not a JVM, where only the load driver needs JIT compilation. */
     private static final double DRIVER_SECONDS = 15;
 
-    /** The warm-up of a step on a cluster that is warm. */
+    /** The warm-up time of a step on a cluster that is already warm. */
     private static final double SETTLE_SECONDS = 2;
 
     private Maps() {}
@@ -62,7 +62,7 @@ public final class Maps implements Comparison {
                 visit.record(new Split(bank.client()).measure(visit));
             }
         } else if (visit.bank instanceof IgniteBank bank) {
-            // Which way is faster depends on the machine and on the number of clients, so both are measured.
+            // The faster mode depends on the machine and on the number of clients, so both are measured.
             for (TransactionConcurrency way : TransactionConcurrency.values()) {
                 bank.concurrency = way;
                 warm(visit, warmUpSeconds * 2 / 3);
@@ -91,7 +91,7 @@ public final class Maps implements Comparison {
         }
     }
 
-    /** One client that writes single keys: a plain command each. */
+    /** Measures one client that writes single keys. Each write is a plain command. */
     private static void puts(Visit visit, RangesBank bank) throws Exception {
         puts(bank, settleSeconds(visit));
         visit.record(visit.row("+put", 1, puts(bank, visit.plan.seconds() / 2)));
@@ -111,7 +111,9 @@ public final class Maps implements Comparison {
         return answers;
     }
 
-    /** Without, with, with, without: a rate that drifts favours neither. */
+    /**
+     * Measures transfers in the order without, with, with and without views, so that drift in the rate favours neither.
+     */
     private static void views(Visit visit, RangesBank bank) throws Exception {
         int clients = visit.plan.mostClients();
         double seconds = visit.plan.seconds() / 2;

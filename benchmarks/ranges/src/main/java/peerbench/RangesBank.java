@@ -10,8 +10,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Our own map: three servers in processes of their own, and one {@link Ranges} that all clients share. With two ranges
- * each has half of the accounts, and every transfer goes from one to the other.
+ * Runs this project's transactional map: three server processes, and one {@link Ranges} that all clients share. With
+ * two ranges, each holds half of the accounts and every transfer spans both.
  */
 final class RangesBank implements Bank {
     final int ranges;
@@ -78,12 +78,12 @@ final class RangesBank implements Bank {
                 });
                 return new Outcome(paid, runs[0] - 1);
             } catch (RangesException.Conflict e) {
-                // it gives up at its deadline; we do not
+                // The client stops retrying at its deadline, but the benchmark retries until it succeeds.
             }
         }
     }
 
-    /** Writes a key that is no account. */
+    /** Writes a key outside the accounts table. */
     void put(long key) {
         notes.put(key, key);
     }
@@ -93,7 +93,7 @@ final class RangesBank implements Bank {
                 view -> view.scan(balances).mapToLong(Table.Entry::value).toArray());
     }
 
-    /** Only one list: a client cannot choose the copy that it reads. */
+    /** Returns a single list, because a client cannot choose which replica it reads. */
     @Override
     public List<long[]> balances() {
         return List.of(view());

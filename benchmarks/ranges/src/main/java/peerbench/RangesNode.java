@@ -11,7 +11,10 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
 
-/** A process that is a server of ranges, and ends with its input. Its words: a folder, its id, the founders. */
+/**
+ * A range server process, which exits when its standard input is closed. The arguments are a directory, the server's id
+ * and the initial members.
+ */
 final class RangesNode {
     private RangesNode() {}
 
@@ -21,7 +24,7 @@ final class RangesNode {
                 .storage(FileStorage.at(Path.of(words[0], "host" + id)))
                 .transport(NettyTransport.tcp())
                 .member(id, Membership.of(Arrays.copyOfRange(words, 2, words.length)));
-        // The number of ranges is what is compared, so none may split by itself.
+        // The benchmark compares fixed numbers of ranges, so the thresholds are set too high for automatic splits.
         try (RangeServer server = RangeServer.on(host)
                 .splitBytes(1L << 30)
                 .splitLoad(1_000_000, Duration.ofHours(1))

@@ -19,7 +19,9 @@ import java.util.concurrent.Future;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 
-/** Fills a range of its own with 30 MB, and splits it in the middle while clients swap values all over it. */
+/**
+ * Fills a dedicated range with 30 MB, and splits it in the middle while clients swap the values of random keys in it.
+ */
 final class Split {
     private static final int KEYS = 30_000;
     private static final int VALUE_BYTES = 1_000;
@@ -27,7 +29,7 @@ final class Split {
     private static final int CLIENTS = 8;
     private static final long PERIOD_NANOS = 40_000_000;
 
-    /** Calls that the split has held up, or sent to the wrong range, may go on when it has returned. */
+    /** How long to keep measuring after the split returns. Delayed or misrouted requests may still be running then. */
     private static final long AFTERMATH_NANOS = 500_000_000;
 
     private record Call(long beginNanos, long endNanos, boolean hasFailed) {}
@@ -38,7 +40,7 @@ final class Split {
 
     Split(Ranges client) {
         this.client = client;
-        this.pages = client.table("pages", Codec.int64(), Codec.utf8()); // above all other tables
+        this.pages = client.table("pages", Codec.int64(), Codec.utf8()); // Its keys sort after all other tables.
     }
 
     Map<String, String> measure(Visit visit) throws Exception {
@@ -110,7 +112,7 @@ final class Split {
                 swap();
             } catch (PaxosException | RangesException e) {
                 hasFailed = true;
-                System.out.println("a call beside the split has failed: " + e);
+                System.out.println("a request failed while the split was being measured: " + e);
             }
             calls.add(new Call(begin, System.nanoTime(), hasFailed));
         }
@@ -128,7 +130,7 @@ final class Split {
         });
     }
 
-    /** Swaps leave each value there once. */
+    /** Checks the number of ranges, and that the swaps have left each value present exactly once. */
     private void check(int rangesDue) throws IOException {
         long values = client.view(view ->
                 view.scan(pages).map(page -> page.value().strip()).distinct().count());

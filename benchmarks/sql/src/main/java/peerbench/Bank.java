@@ -2,30 +2,30 @@ package peerbench;
 
 import java.util.List;
 
-/** A database that keeps accounts, on one node or on several. */
+/** A database of accounts, on one or more nodes. */
 interface Bank extends AutoCloseable {
 
-    /** Whether there was enough money, and how often a conflict with other transfers made this one begin again. */
+    /** The result of a transfer: whether the funds were sufficient, and how many times a conflict forced a retry. */
     record Outcome(boolean paid, int conflicts) {}
 
-    /** Starts all nodes on an empty folder, opens the accounts with the same balance each, and connects the clients. */
+    /** Starts all nodes in an empty directory, creates the accounts with equal balances, and connects the clients. */
     void open(int accounts, long balance, int clients) throws Exception;
 
     /**
-     * Moves money in one transaction, which reads both accounts, and changes both or none. After a conflict it runs
-     * again. Each client, a number from 0, makes one call at a time.
+     * Moves money in one transaction, which reads both accounts and changes both or neither. It is retried after a
+     * conflict. Clients are numbered from 0, and each makes one call at a time.
      */
     Outcome transfer(int client, int from, int to, long amount) throws Exception;
 
-    /** Whether clients are to move money between these two accounts. Each account must have a partner. */
+    /** Returns whether clients may transfer between these two accounts. Each account must have at least one partner. */
     default boolean pairs(int from, int to) {
         return true;
     }
 
-    /** What the accounts hold, node by node, once each node has executed all that was acknowledged. */
+    /** Returns the balances on each node, after the node has executed all acknowledged transfers. */
     List<long[]> balances() throws Exception;
 
-    /** Whether {@link Outcome#conflicts} is known. */
+    /** Returns whether this system reports {@link Outcome#conflicts}. */
     default boolean countsConflicts() {
         return true;
     }

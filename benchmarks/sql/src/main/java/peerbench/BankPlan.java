@@ -7,15 +7,18 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** What the command line asks for: which banks, and for each how many clients, and how long. */
+/** The parsed command line: the banks to measure, the numbers of clients and the durations. */
 record BankPlan(
         List<Variant> banks, List<Integer> clients, double warmUpSeconds, double seconds, int rounds, Path results) {
 
     private static final Map<String, String> DEFAULTS =
             Map.of("clients", "64,1", "warmup", "20", "measure", "10", "rounds", "3", "results", "target/results.txt");
-    private static final int MOST_CLIENTS = 90; // PostgreSQL takes 97 connections, MariaDB 151
+    private static final int MOST_CLIENTS = 90; // PostgreSQL accepts 97 connections, and MariaDB 151.
 
-    /** Says in an {@link IllegalArgumentException} which word cannot be meant, before anything is started. */
+    /**
+     * Parses the arguments before any process starts. Throws an {@link IllegalArgumentException} that names an invalid
+     * one.
+     */
     static BankPlan parse(Comparison comparison, String... words) {
         Map<String, String> settings = new HashMap<>(DEFAULTS);
         List<Variant> banks = new ArrayList<>();
@@ -24,7 +27,7 @@ record BankPlan(
                 String[] setting = word.substring(2).split("=", 2);
                 if (setting.length < 2 || settings.replace(setting[0], setting[1].strip()) == null) {
                     throw new IllegalArgumentException(
-                            word + " is no setting. There are, with their defaults: " + new TreeMap<>(DEFAULTS));
+                            word + " is not a valid setting. The settings and their defaults are: " + new TreeMap<>(DEFAULTS));
                 }
             } else {
                 Variant bank = Variant.parse(word);
@@ -33,7 +36,7 @@ record BankPlan(
             }
         }
         if (banks.isEmpty()) {
-            throw new IllegalArgumentException("which system? " + comparison.names());
+            throw new IllegalArgumentException("specify at least one system: " + comparison.names());
         }
         List<Integer> clients = new ArrayList<>();
         for (String number : settings.get("clients").split(",")) {

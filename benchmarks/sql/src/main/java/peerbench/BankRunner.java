@@ -4,8 +4,8 @@ import java.nio.file.Path;
 import java.util.Arrays;
 
 /**
- * Measures banks in turn, round by round, and prints a table of medians; {@code table FILE...} prints it again. It ends
- * with status 1 if a measurement failed, and with 2 if it does not understand what to do.
+ * Measures each bank once per round and prints a table of medians. {@code table FILE...} prints the table again. Exits
+ * with status 1 if a measurement failed, and with 2 if the arguments are invalid.
  */
 public final class BankRunner {
     private static final Path DATA = Path.of("target", "data").toAbsolutePath();
@@ -45,7 +45,7 @@ public final class BankRunner {
             }
         }
         comparison.print(results.rows, System.out);
-        System.exit(failed ? 1 : 0); // a client that was never answered still waits
+        System.exit(failed ? 1 : 0); // A client thread may still be waiting for a response.
     }
 
     private static void measure(Comparison comparison, Variant variant, BankPlan plan, int round, Results results)

@@ -5,7 +5,7 @@ import static peerbench.Comparison.flag;
 import java.nio.file.Path;
 import java.util.Map;
 
-/** The SQL databases that can be measured, by the names that the command line has for them. */
+/** Maps the names on the command line to the SQL databases that can be measured. */
 final class Banks implements Comparison {
 
     @Override

@@ -5,27 +5,27 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 
-/** Systems that are measured side by side, and what is measured of each. */
+/** A set of systems to compare, and the measurements to run on each. */
 interface Comparison {
 
-    /** What the command line calls the systems, for people. */
+    /** Returns the systems' command-line names, for use in messages. */
     String names();
 
     /**
-     * A bank that is not started yet, and will keep its files in a folder. Takes the options that it knows out of the
-     * map; null if there is no such system.
+     * Creates a bank that keeps its files in the given directory, without starting it. Removes the options that it
+     * recognizes from the map. Returns null if the system is unknown.
      *
-     * @param system its name, with {@code @topology} unless that is {@code procs}
+     * @param system the system's name, followed by {@code @topology} unless the topology is {@code procs}
      */
     Bank bank(String system, Map<String, String> options, Path folder);
 
-    /** Says in an {@link IllegalArgumentException} if the system, or one of its options, is unknown. */
+    /** Creates a variant's bank. Throws an {@link IllegalArgumentException} if the system or an option is unknown. */
     default Bank bank(Variant variant, Path folder) {
         Map<String, String> options = Env.parseOptions(variant.options());
         String topology = variant.topology().equals("procs") ? "" : "@" + variant.topology();
         Bank bank = bank(variant.peer() + topology, options, folder);
         if (bank == null) {
-            throw new IllegalArgumentException("no system " + variant.text() + ", but " + names());
+            throw new IllegalArgumentException("unknown system " + variant.text() + "; the systems are " + names());
         }
         if (!options.isEmpty()) {
             throw new IllegalArgumentException(variant.text() + " has no option " + options.keySet());
@@ -43,7 +43,7 @@ interface Comparison {
         BankTable.print(rows, out);
     }
 
-    /** Takes out an option that is true, unless it is given as false. */
+    /** Removes a boolean option from the map and returns its value, which defaults to true. */
     static boolean flag(Map<String, String> options, String name) {
         String value = options.containsKey(name) ? options.remove(name) : "true";
         if (!value.equals("true") && !value.equals("false")) {

@@ -11,9 +11,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * MariaDB with Galera: three nodes, which all take transfers. A commit is answered when the others have received it,
- * and the client's own node has forced it to its disk; the others execute and force it soon after. With {@code
- * spread=false} all clients are connected to the first node.
+ * Runs three nodes of MariaDB with Galera, which all accept transfers. A commit is acknowledged when the client's node
+ * has fsynced it and the other nodes have received it. They apply and fsync it shortly afterwards. With {@code
+ * spread=false}, all clients connect to the first node.
  */
 final class GaleraBank extends JdbcBank {
     private final Path folder;
@@ -35,17 +35,17 @@ final class GaleraBank extends JdbcBank {
                 "--datadir=" + folder.resolve("node1"));
         int firstPort = Server.freePort();
         List<String> urls = new ArrayList<>();
-        urls.add(start("node1", firstPort, "gcomm://")); // founds the group
-        for (String name : List.of("node2", "node3")) { // copies what the group has
+        urls.add(start("node1", firstPort, "gcomm://")); // This node bootstraps the cluster.
+        for (String name : List.of("node2", "node3")) { // These nodes join and copy the state.
             Server.run(folder, "mkdir", name);
             urls.add(start(name, Server.freePort(), "gcomm://127.0.0.1:" + firstPort));
         }
         Teller.openAccounts(nodes.get(0), accounts, balance);
-        balances(); // waits until all nodes have the accounts
+        balances(); // Wait until all nodes have the accounts.
         connect(clients, spread ? urls : urls.subList(0, 1), " FOR UPDATE");
     }
 
-    /** Starts a node, and returns its address for clients. */
+    /** Starts a node and returns its JDBC URL. */
     private String start(String name, int groupPort, String group) throws Exception {
         int port = Server.freePort();
         Server server = new Server(
@@ -80,7 +80,9 @@ final class GaleraBank extends JdbcBank {
         return url;
     }
 
-    /** Galera's library, which is where MariaDB's packages put it, or where {@code GALERA} says. */
+    /**
+     * Locates the Galera library: at the path in {@code GALERA} if set, or else where MariaDB's packages install it.
+     */
     private static Path provider() throws IOException {
         String given = System.getenv("GALERA");
         Path root = Server.program("mariadbd").getParent().getParent();
@@ -105,7 +107,7 @@ final class GaleraBank extends JdbcBank {
         }
     }
 
-    /** From now on each node waits, before it reads, for all that was committed anywhere. */
+    /** Makes each node apply all committed transactions of the cluster before any later read. */
     @Override
     void catchUp() throws SQLException {
         for (Connection node : nodes) {

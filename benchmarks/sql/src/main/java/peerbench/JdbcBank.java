@@ -6,14 +6,14 @@ import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
 
-/** A bank whose nodes are servers, or files, behind JDBC. */
+/** A bank whose nodes (servers or files) are accessed through JDBC. */
 abstract class JdbcBank implements Bank {
-    /** A connection to each node, for what is no transfer. */
+    /** One connection to each node, for setup and checks. Transfers use other connections. */
     final List<Connection> nodes = new ArrayList<>();
 
     private final List<Teller> tellers = new ArrayList<>();
 
-    /** Connects clients to nodes in turn. The lock is what {@link Teller} takes. */
+    /** Connects the clients to the nodes round-robin. {@code lock} is the locking clause for {@link Teller}. */
     final void connect(int clients, List<String> urls, String lock) throws SQLException {
         for (int client = 0; client < clients; client++) {
             tellers.add(new Teller(DriverManager.getConnection(urls.get(client % urls.size())), lock));
@@ -25,7 +25,7 @@ abstract class JdbcBank implements Bank {
         return tellers.get(client % tellers.size()).transfer(from, to, amount);
     }
 
-    /** Waits until each node has executed all that was acknowledged. */
+    /** Waits until each node has executed all acknowledged transfers. */
     abstract void catchUp() throws Exception;
 
     @Override

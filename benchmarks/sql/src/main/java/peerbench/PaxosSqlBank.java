@@ -8,8 +8,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Our own database, inside the application: three members in this process, and each client runs its transactions in one
- * of them. With {@code spread=false} all clients use the first member, whoever leads.
+ * Runs this project's SQL database embedded, with three members in this process. Each client runs its transactions on
+ * one of them. With {@code spread=false}, all clients use the first member, whether or not it is the leader.
  */
 final class PaxosSqlBank implements Bank {
     private final Path folder;
@@ -57,7 +57,7 @@ final class PaxosSqlBank implements Bank {
                 });
                 return new Outcome(paid, runs[0] - 1);
             } catch (SqlException.Conflict e) {
-                // it gives up after many runs; we do not
+                // The database limits its retries, but the benchmark retries until it succeeds.
             }
         }
     }

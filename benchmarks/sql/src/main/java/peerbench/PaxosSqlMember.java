@@ -10,7 +10,10 @@ import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.stream.Collectors;
 
-/** A member of our own database, and what a bank asks of it. A process that is one ends with its input. */
+/**
+ * A member of this project's SQL database, with the operations that a bank needs. When run as a process, it exits when
+ * its standard input is closed.
+ */
 final class PaxosSqlMember implements AutoCloseable {
     final SqlDatabase database;
 
@@ -51,7 +54,7 @@ final class PaxosSqlMember implements AutoCloseable {
         });
     }
 
-    /** What the accounts hold, once this member has executed all that was acknowledged. */
+    /** Returns the balances, after this member has executed all acknowledged transfers. */
     long[] balances() {
         return database.query(Consistency.LINEARIZABLE, "SELECT balance FROM account ORDER BY id").stream()
                 .mapToLong(row -> row.getLong("balance"))

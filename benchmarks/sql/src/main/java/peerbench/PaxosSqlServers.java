@@ -9,8 +9,8 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * Our own database as a server: three members in processes of their own. All clients share one {@link SqlClient}, which
- * does not tell how often a transaction had to begin again.
+ * Runs this project's SQL database as three server processes. All clients share one {@link SqlClient}, which does not
+ * report how many times a transaction was retried.
  */
 final class PaxosSqlServers implements Bank {
     private final Path folder;
@@ -49,7 +49,7 @@ final class PaxosSqlServers implements Bank {
             } catch (SqlException.UnexpectedRows e) {
                 return new Outcome(false, 0);
             } catch (SqlException.Conflict e) {
-                // it gives up after many runs; we do not
+                // The database limits its retries, but the benchmark retries until it succeeds.
             }
         }
     }

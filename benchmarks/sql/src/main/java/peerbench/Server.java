@@ -15,8 +15,9 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A database server as a process. The kernel ends it together with the thread that started it, so that no end of a run,
- * not even {@code kill -9}, leaves one behind. Database servers refuse to be root: if we are, they are nobody.
+ * A database server process. The kernel terminates it when the thread that started it exits, so no server outlives a
+ * run, even after {@code kill -9}. Database servers refuse to run as root, so under root they run as the user {@code
+ * nobody}.
  */
 final class Server {
     private static final boolean ROOT = "root".equals(System.getProperty("user.name"));
@@ -26,13 +27,15 @@ final class Server {
     private final Process process;
     private final Path log;
 
-    /** Starts a program from the PATH, in the folder. The signal is what it gets when its starter dies. */
+    /**
+     * Starts a program from the PATH in the given directory. It receives {@code signal} when the starting thread dies.
+     */
     Server(Path folder, String signal, List<String> command) throws IOException {
         log = log(folder);
         process = start(folder, signal, command);
     }
 
-    /** Makes an empty folder that servers can write. */
+    /** Creates an empty directory that the servers can write to. */
     static void prepare(Path folder) throws IOException {
         Cluster.delete(folder);
         Files.createDirectories(folder);
@@ -42,11 +45,11 @@ final class Server {
         }
     }
 
-    /** Runs a program to its end, as the user that servers have. */
+    /** Runs a program to completion as the servers' user. */
     static void run(Path folder, String... command) throws IOException, InterruptedException {
         int status = start(folder, "KILL", List.of(command)).waitFor();
         if (status != 0) {
-            throw new IOException(command[0] + " ended with status " + status + lastWords(log(folder)));
+            throw new IOException(command[0] + " exited with status " + status + lastWords(log(folder)));
         }
     }
 
@@ -65,7 +68,9 @@ final class Server {
                 .start();
     }
 
-    /** Starts a class of ours in a JVM of its own, which takes lines on its input and is to end with that. */
+    /**
+     * Starts a benchmark class in a new JVM. The class must read lines from standard input and exit when it is closed.
+     */
     static Proc java(Path folder, List<String> flags, Class<?> main, List<String> words) throws IOException {
         List<String> command = new ArrayList<>(List.of(System.getProperty("java.home") + "/bin/java"));
         command.addAll(flags);
@@ -74,7 +79,7 @@ final class Server {
         return new Proc(command, log(folder), true);
     }
 
-    /** Where the PATH has a program. */
+    /** Finds a program on the PATH. */
     static Path program(String name) throws IOException {
         for (String folder : System.getenv("PATH").split(File.pathSeparator)) {
             Path file = Path.of(folder, name);
@@ -83,27 +88,27 @@ final class Server {
             }
         }
         throw new IOException(
-                "no program " + name + " on the PATH: README.md says what to install, and where it may be");
+                "program " + name + " is not on the PATH; see README.md for the packages to install and their locations");
     }
 
-    /** A port of 127.0.0.1 that nobody listens on. */
+    /** Returns a free port on 127.0.0.1. */
     static int freePort() throws IOException {
         try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getByName("127.0.0.1"))) {
             return socket.getLocalPort();
         }
     }
 
-    /** Connects as soon as the server lets us. */
+    /** Connects as soon as the server accepts connections. */
     Connection connect(String url) throws Exception {
         return await("a connection to " + url, () -> DriverManager.getConnection(url));
     }
 
-    /** Waits until the answer is yes. */
+    /** Waits until the condition is true. */
     void until(String what, Callable<Boolean> question) throws Exception {
         await(what, () -> question.call() ? true : null);
     }
 
-    /** Asks until there is an answer which is neither null nor an error of the database. */
+    /** Polls until the call returns a non-null result. An {@link SQLException} causes a retry. */
     private <T> T await(String what, Callable<T> question) throws Exception {
         long begin = System.nanoTime();
         SQLException last = null;
@@ -118,12 +123,12 @@ final class Server {
             }
             Thread.sleep(20);
         }
-        String state = process.isAlive() ? "not there after a minute" : "the server has ended";
+        String state = process.isAlive() ? "timed out after a minute" : "the server has exited";
         throw new IOException(
                 "waiting for " + what + ": " + state + (last == null ? "" : ", " + last) + lastWords(log));
     }
 
-    /** Lets it end in its own way, for some seconds at most. */
+    /** Requests a graceful shutdown, and kills the server if it has not exited after 10 seconds. */
     void stop() throws InterruptedException {
         process.destroy();
         if (!process.waitFor(10, TimeUnit.SECONDS)) {

@@ -8,21 +8,22 @@ import java.sql.Statement;
 import java.util.stream.LongStream;
 import peerbench.Bank.Outcome;
 
-/** A connection over JDBC, and what a bank asks of it. Clients that share one wait for each other. */
+/** A JDBC connection with the operations that a bank needs. Clients that share a teller take turns. */
 final class Teller implements AutoCloseable {
     private final Connection connection;
     private final PreparedStatement read;
     private final PreparedStatement change;
 
-    /** The lock is what the database wants behind a SELECT, so that the rows stay as read; it may be empty. */
+    /** {@code lock} is the clause that the database needs after a SELECT to lock the selected rows. It may be empty. */
     Teller(Connection connection, String lock) throws SQLException {
         this.connection = connection;
         connection.setAutoCommit(false);
-        // in the order of their numbers: two transfers between the same accounts never wait for each other in a circle
+        // Lock the rows in id order, so that two transfers between the same accounts cannot deadlock.
         read = connection.prepareStatement("SELECT id, balance FROM account WHERE id IN (?, ?) ORDER BY id" + lock);
         change = connection.prepareStatement("UPDATE account SET balance = balance + ? WHERE id = ?");
-        // This has the server prepare both now. MariaDB's driver would send the PREPARE along with the first execution,
-        // in a transaction that Galera may have aborted, and does not cope with a PREPARE that fails there.
+        // Make the server prepare both statements now. Otherwise MariaDB's driver sends the PREPARE with the first
+        // execution, in a transaction that Galera may have aborted, and the driver cannot handle a PREPARE that fails
+        // there.
         read.getParameterMetaData();
         change.getParameterMetaData();
     }
@@ -41,20 +42,21 @@ final class Teller implements AutoCloseable {
             row.executeBatch();
         }
         connection.commit();
-        connection.setAutoCommit(true); // else the next reads would all see what the first one saw
+        connection.setAutoCommit(true); // Otherwise all later reads would use the first read's snapshot.
     }
 
     synchronized Outcome transfer(int from, int to, long amount) throws SQLException {
         for (int conflicts = 0; ; conflicts++) {
             try {
                 if (conflicts > 0) {
-                    connection.rollback(); // Galera may tell of its abort here, too.
+                    connection.rollback(); // Galera may also report an abort here.
                 }
                 boolean paid = tryTransfer(from, to, amount);
                 connection.commit();
                 return new Outcome(paid, conflicts);
             } catch (SQLException e) {
-                // class 40 of SQL's standard: the transaction was rolled back, for a deadlock or another's commit
+                // SQLSTATE class 40 means that the transaction was rolled back because of a deadlock or a conflicting
+                // commit.
                 if (e.getSQLState() == null || !e.getSQLState().startsWith("40")) {
                     throw e;
                 }
@@ -88,7 +90,7 @@ final class Teller implements AutoCloseable {
         change.addBatch();
     }
 
-    /** What each account holds, in the order of their numbers. */
+    /** Returns the balances in account order. */
     static long[] balances(Connection connection) throws SQLException {
         try (Statement all = connection.createStatement();
                 ResultSet rows = all.executeQuery("SELECT balance FROM account ORDER BY id")) {

@@ -13,7 +13,7 @@ import java.util.stream.LongStream;
 import org.HdrHistogram.Histogram;
 import peerbench.Bank.Outcome;
 
-/** Moves money between the accounts of a bank with many clients at once, and knows what each account must then hold. */
+/** Runs transfers between a bank's accounts from many concurrent clients, and tracks the expected balances. */
 final class Transfers {
     private static final long LARGEST_AMOUNT = 100;
     private static final long LAST_ANSWER_SECONDS = 60;
@@ -25,7 +25,7 @@ final class Transfers {
     }
 
     private final Bank bank;
-    private final AtomicLongArray due; // by the transfers that were acknowledged
+    private final AtomicLongArray due; // The expected balances, from the acknowledged transfers.
     private volatile Phase phase;
 
     Transfers(Bank bank, int accounts, long balance) {
@@ -34,7 +34,7 @@ final class Transfers {
                 LongStream.generate(() -> balance).limit(accounts).toArray());
     }
 
-    /** What clients were answered in the measured time. Latencies are in nanoseconds, and include what ran again. */
+    /** The responses during the measured period. Latencies are in nanoseconds and include retries. */
     static final class Answers {
         final Histogram paid = new Histogram(3);
         long declined;
@@ -57,7 +57,7 @@ final class Transfers {
         }
     }
 
-    /** Runs so many clients, each on a thread of its own and with one transfer at a time. */
+    /** Runs the clients, each on its own thread and with one transfer at a time. */
     Answers run(int clients, double warmUpSeconds, double measuredSeconds) throws Exception {
         phase = Phase.WARM_UP;
         ExecutorService threads = Executors.newFixedThreadPool(clients);
@@ -77,7 +77,7 @@ final class Transfers {
             for (int i = 0; i < clients; i++) {
                 Future<Answers> one = ended.poll(LAST_ANSWER_SECONDS, TimeUnit.SECONDS);
                 if (one == null) {
-                    throw new IOException("a transfer has had no answer for " + LAST_ANSWER_SECONDS + " s");
+                    throw new IOException("a transfer got no response within " + LAST_ANSWER_SECONDS + " s");
                 }
                 all.add(one.get());
             }
@@ -88,7 +88,7 @@ final class Transfers {
         }
     }
 
-    /** Passes the time, unless a client fails: none ends by itself. */
+    /** Waits for the given time, or throws as soon as a client fails. A client finishes early only by failing. */
     private static void letRun(CompletionService<Answers> ended, double seconds) throws Exception {
         Future<Answers> failed = ended.poll((long) (seconds * 1e9), TimeUnit.NANOSECONDS);
         if (failed != null) {
@@ -120,7 +120,7 @@ final class Transfers {
         return answers;
     }
 
-    /** Compares each account on each node with what the acknowledged transfers have left in it. */
+    /** Compares each balance on each node with the balance expected from the acknowledged transfers. */
     void check() throws Exception {
         int node = 0;
         for (long[] balances : bank.balances()) {
@@ -130,8 +130,7 @@ final class Transfers {
             }
             for (int account = 0; account < balances.length; account++) {
                 if (balances[account] != due.get(account)) {
-                    throw new IOException("node " + node + " has " + balances[account] + " in account " + account
-                            + ", but the acknowledged transfers have left " + due.get(account) + " there");
+                    throw new IOException("node " + node + " has " + balances[account] + " in account " + account + ", but the acknowledged transfers should result in " + due.get(account));
                 }
             }
         }

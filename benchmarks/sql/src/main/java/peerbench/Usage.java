@@ -3,7 +3,7 @@ package peerbench;
 import java.time.Duration;
 import java.util.stream.Stream;
 
-/** What was used up to a moment: by this process and those that it started, and by the whole machine. */
+/** Cumulative resource usage of this process with its descendants, and of the whole machine. */
 record Usage(double seconds, double ownCpuSeconds, double machineCpuSeconds, long flushes) {
 
     static Usage now() {

@@ -6,7 +6,7 @@ import java.io.IOException;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
-/** One bank in one round, while it is open: the steps that are measured on it, and their rows. */
+/** Measures steps on one open bank in one round, and builds their result rows. */
 final class Visit {
     static final int ACCOUNTS = 1_000;
     static final long BALANCE = 100_000;
@@ -27,7 +27,9 @@ final class Visit {
         this.transfers = new Transfers(bank, ACCOUNTS, BALANCE);
     }
 
-    /** Runs transfers, checks the balances, and returns the row. The suffix follows the system's name in it. */
+    /**
+     * Runs transfers, checks the balances and returns the row. The suffix is appended to the system's name in the row.
+     */
     Map<String, String> step(String suffix, int clients, double warmUpSeconds, double seconds) throws Exception {
         Transfers.Answers answers = transfers.run(clients, warmUpSeconds, seconds);
         transfers.check();
@@ -52,7 +54,7 @@ final class Visit {
         return row;
     }
 
-    /** A row that only says what is measured. */
+    /** Returns a row that identifies the measurement but has no results yet. */
     Map<String, String> row(String suffix, int clients) throws Exception {
         Map<String, String> row = new LinkedHashMap<>();
         row.put("variant", variant.text() + suffix);

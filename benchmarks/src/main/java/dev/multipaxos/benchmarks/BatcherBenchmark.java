@@ -18,8 +18,8 @@ import org.openjdk.jmh.annotations.State;
 import org.openjdk.jmh.annotations.Warmup;
 
 /**
- * From commands to a chosen batch: 64 commands of 128 bytes join the batcher, leave it as one value, and are executed by a group
- * of one, whose journal is durable at once.
+ * Measures the path from commands to a chosen batch. The batcher combines 64 commands of 128 bytes into one value. A
+ * single-member group, whose journal is durable immediately, chooses and executes that value.
  */
 @State(Scope.Thread)
 @BenchmarkMode(Mode.AverageTime)
@@ -41,7 +41,7 @@ public class BatcherBenchmark {
     private long sequence;
 
     /**
-     * The score is for one command.
+     * Proposes one batch. The score is per command.
      *
      * @return the last slot that was executed
      */

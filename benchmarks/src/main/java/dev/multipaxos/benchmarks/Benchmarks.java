@@ -8,16 +8,16 @@ import org.openjdk.jmh.runner.options.CommandLineOptionException;
 import org.openjdk.jmh.runner.options.CommandLineOptions;
 import org.openjdk.jmh.runner.options.OptionsBuilder;
 
-/** Runs the benchmarks with the options of JMH, and always counts garbage. */
+/** Runs the benchmarks with JMH's command-line options. The GC profiler is always enabled, to measure allocation. */
 public final class Benchmarks {
 
     private Benchmarks() {}
 
     /**
-     * Runs.
+     * Runs the selected benchmarks.
      *
-     * @param args as JMH takes them, for instance {@code -f 1 CoreBenchmark}
-     * @throws CommandLineOptionException if they make no sense
+     * @param args JMH's arguments, for example {@code -f 1 CoreBenchmark}
+     * @throws CommandLineOptionException if the arguments are invalid
      * @throws IOException if the help cannot be printed
      * @throws RunnerException if a benchmark fails
      */

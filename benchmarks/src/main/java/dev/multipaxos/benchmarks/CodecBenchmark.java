@@ -23,7 +23,10 @@ import org.openjdk.jmh.annotations.Scope;
 import org.openjdk.jmh.annotations.State;
 import org.openjdk.jmh.annotations.Warmup;
 
-/** What the two frames cost that every slot needs: the leader's {@code Accept} and the follower's {@code Accepted}. */
+/**
+ * Measures encoding and decoding of the two frames that every slot needs: the leader's {@code Accept} and the
+ * follower's {@code Accepted}.
+ */
 @State(Scope.Thread)
 @BenchmarkMode(Mode.AverageTime)
 @OutputTimeUnit(TimeUnit.NANOSECONDS)
@@ -54,7 +57,7 @@ public class CodecBenchmark {
     }
 
     /**
-     * Makes the head of an {@code Accept}; the body, 4,096 bytes, is shared.
+     * Encodes the head of an {@code Accept}. The body of 4,096 bytes is shared and is not encoded here.
      *
      * @return the head
      */
@@ -64,10 +67,10 @@ public class CodecBenchmark {
     }
 
     /**
-     * Reads an {@code Accept} whose value, 4,096 bytes, stays a part of the frame.
+     * Decodes an {@code Accept} without copying its value of 4,096 bytes out of the frame.
      *
      * @return the message
-     * @throws WireException if the frame is bad, which it is not
+     * @throws WireException never, because the frame is valid
      */
     @Benchmark
     public @Nullable Message decodeAccept() throws WireException {
@@ -76,7 +79,7 @@ public class CodecBenchmark {
     }
 
     /**
-     * Makes an {@code Accepted} for eight slots.
+     * Encodes an {@code Accepted} for eight slots.
      *
      * @return the head
      */
@@ -86,10 +89,10 @@ public class CodecBenchmark {
     }
 
     /**
-     * Reads an {@code Accepted} for eight slots.
+     * Decodes an {@code Accepted} for eight slots.
      *
      * @return the message
-     * @throws WireException if the frame is bad, which it is not
+     * @throws WireException never, because the frame is valid
      */
     @Benchmark
     public @Nullable Message decodeAccepted() throws WireException {
@@ -107,7 +110,7 @@ public class CodecBenchmark {
 
         @Override
         public void onEdge(Envelope envelope, Edge edge) {
-            throw new IllegalStateException("no edge message was sent: " + edge);
+            throw new IllegalStateException("unexpected control message: " + edge);
         }
     }
 }

@@ -18,8 +18,8 @@ import org.openjdk.jmh.annotations.State;
 import org.openjdk.jmh.annotations.Warmup;
 
 /**
- * What a slot costs in the protocol alone, all members of the group together: time, and bytes of garbage ({@code
- * gc.alloc.rate.norm}), with neither disk, network, codec nor threads.
+ * Measures the time and the allocated bytes ({@code gc.alloc.rate.norm}) per slot in the protocol alone, summed over
+ * all members of the group. No disk, network, codec or threads are involved.
  */
 @State(Scope.Thread)
 @BenchmarkMode(Mode.AverageTime)
@@ -31,21 +31,21 @@ public class CoreBenchmark {
 
     private static final int PIPELINED = 64;
 
-    /** How many members the group has. */
+    /** The number of members in the group. */
     @Param({"1", "3"})
     public int members;
 
     private final Value value = new Value.Batch(0, Bytes.wrap(new byte[128]));
     private CoreGroup group = new CoreGroup(1);
 
-    /** Founds a new group. */
+    /** Bootstraps a new group. */
     @Setup(Level.Iteration)
     public void found() {
         group = new CoreGroup(members);
     }
 
     /**
-     * One slot, from the proposal to its execution everywhere, before the next begins.
+     * Proposes one slot and runs until every member has executed it.
      *
      * @return the last slot executed
      */
@@ -55,7 +55,7 @@ public class CoreBenchmark {
     }
 
     /**
-     * 64 slots in one turn.
+     * Proposes 64 slots in one turn.
      *
      * @return the last slot executed
      */

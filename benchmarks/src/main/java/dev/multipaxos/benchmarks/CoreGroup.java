@@ -16,37 +16,37 @@ import java.util.List;
 import java.util.stream.IntStream;
 
 /**
- * A group of replicas behind their gates, all on the caller's thread: a journal that is durable at once and keeps nothing, and a
- * network that is a queue. What is left is the cost of the protocol.
+ * A group of replicas and their drivers, all running on the caller's thread. The journal stores no data and is durable
+ * immediately, and the network is a queue. Only the cost of the protocol remains.
  */
 public final class CoreGroup {
 
-    /** Slots between two ticks; at 10 ms a tick that is 6,400 slots in a second. */
+    /** The number of slots between two ticks. At 10 ms per tick, this corresponds to 6,400 slots per second. */
     private static final int SLOTS_PER_TICK = 64;
 
     private static final int TICKS_TO_ELECT = 1_000;
 
     private record Parcel(int from, int to, Message message) {}
 
-    private final List<Node> nodes = new ArrayList<>(); // node n at index n - 1
+    private final List<Node> nodes = new ArrayList<>(); // Node n is at index n - 1.
     private final ArrayDeque<Parcel> network = new ArrayDeque<>();
     private Node leader;
     private int slotsSinceTick;
 
     /**
-     * Founds a group and waits until it has a leader.
+     * Bootstraps a group and waits until it has a leader.
      *
-     * @param size how many members it has
+     * @param size the number of members
      */
     public CoreGroup(int size) {
         this(size, Parameters.DEFAULT);
     }
 
     /**
-     * Founds a group with numbers of its own.
+     * Bootstraps a group with custom parameters.
      *
-     * @param size how many members it has
-     * @param parameters the numbers
+     * @param size the number of members
+     * @param parameters the protocol parameters
      */
     public CoreGroup(int size, Parameters parameters) {
         Configuration configuration =
@@ -74,10 +74,10 @@ public final class CoreGroup {
     }
 
     /**
-     * Proposes values in one turn, and delivers until nobody has anything to say. All of them are then chosen and executed.
+     * Proposes values in one turn and delivers messages until none are left. All values are then chosen and executed.
      *
-     * @param value proposed in each slot
-     * @param slots how many
+     * @param value the value to propose in each slot
+     * @param slots the number of slots
      * @return the last slot that the leader has executed
      */
     long propose(Value value, int slots) {
@@ -93,13 +93,13 @@ public final class CoreGroup {
         return leader.executed;
     }
 
-    /** {@return what the leader is driven by, to let something happen to it before {@link #settle}} */
+    /** {@return the leader's driver, for submitting inputs before {@link #settle}} */
     public Driver leader() {
         return leader.driver;
     }
 
     /**
-     * Ends the leader's turn, and delivers until nobody has anything to say.
+     * Ends the leader's turn and delivers messages until none are left.
      *
      * @return the last slot that the leader has executed
      */
@@ -109,12 +109,12 @@ public final class CoreGroup {
         return leader.executed;
     }
 
-    /** The last slot that each node has executed. */
+    /** Returns the last slot that each node has executed. */
     List<Long> executed() {
         return nodes.stream().map(node -> node.executed).toList();
     }
 
-    /** Lets a tick pass at every node. */
+    /** Advances every node by one tick. */
     void tick() {
         for (Node node : nodes) {
             node.driver.handle(new Input.Tick());
@@ -125,7 +125,7 @@ public final class CoreGroup {
 
     private void deliverAll() {
         while (!network.isEmpty()) {
-            // what is there for one node is one turn, as at a node that drains its mailbox
+            // Consecutive messages for one node form one turn, as when a real node drains its mailbox.
             int to = network.getFirst().to();
             Node node = nodes.get(to - 1);
             for (Parcel next = network.peek(); next != null && next.to() == to; next = network.peek()) {
@@ -139,8 +139,8 @@ public final class CoreGroup {
     private final class Node implements Driver.Journal, Driver.Network, Driver.Application {
         private final int id;
         private final Driver driver;
-        private long executed; // by the state machine, which does nothing
-        private long reported; // of that, what the replica was told
+        private long executed; // The last slot that the no-op state machine has executed.
+        private long reported; // The last executed slot that was reported to the replica.
 
         Node(int id, Configuration configuration, Parameters parameters) {
             this.id = id;
@@ -159,7 +159,7 @@ public final class CoreGroup {
 
         @Override
         public void append(Record record, Ballot promised) {
-            // nothing is kept
+            // Records are discarded.
         }
 
         @Override
@@ -174,7 +174,7 @@ public final class CoreGroup {
 
         @Override
         public void flush() {
-            // the queue is the network
+            // Messages are already in the queue.
         }
 
         @Override
@@ -184,17 +184,18 @@ public final class CoreGroup {
 
         @Override
         public void readReady(long token, long slot) {
-            throw new IllegalStateException("nobody reads here");
+            throw new IllegalStateException("this benchmark issues no reads");
         }
 
         @Override
         public void readRefused(long token) {
-            throw new IllegalStateException("nobody reads here");
+            throw new IllegalStateException("this benchmark issues no reads");
         }
 
         @Override
         public void readLog(int to, long fromSlot, long toSlot, int maxBytes) {
-            throw new IllegalStateException("nothing is lost here, so nobody can be that far behind");
+            throw new IllegalStateException(
+                    "unexpected journal read: no messages are lost, so no replica can lag that far");
         }
     }
 }

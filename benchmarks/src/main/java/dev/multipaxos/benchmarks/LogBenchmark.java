@@ -23,7 +23,10 @@ import org.openjdk.jmh.annotations.State;
 import org.openjdk.jmh.annotations.TearDown;
 import org.openjdk.jmh.annotations.Warmup;
 
-/** The file-backed log: some records appended, then one force for all of them, as the runtime's storage thread does it. */
+/**
+ * Measures the file-backed journal. It appends several records and then fsyncs once for all of them, as the runtime's
+ * storage thread does.
+ */
 @State(Scope.Thread)
 @BenchmarkMode(Mode.AverageTime)
 @OutputTimeUnit(TimeUnit.MICROSECONDS)
@@ -36,15 +39,15 @@ public class LogBenchmark {
     private static final int HEAD_BYTES = 24;
     private static final long KEEP_BYTES = 64L << 20;
 
-    /** Where the files go; on the disk that is to be measured. */
+    /** The directory for the files. It must be on the disk to be measured. */
     @Param("target/log-benchmark")
     private String directory = "";
 
-    /** Records for each force. */
+    /** The number of records per fsync. */
     @Param({"1", "16", "64"})
     private int records;
 
-    /** Bytes of a record's value. */
+    /** The size of a record's value in bytes. */
     @Param({"128", "4096"})
     private int bytes;
 
@@ -58,7 +61,7 @@ public class LogBenchmark {
     /**
      * Opens an empty log.
      *
-     * @throws IOException if the directory cannot be made
+     * @throws IOException if the directory cannot be created
      * @throws StorageException if the log cannot be opened
      */
     @Setup(Level.Trial)
@@ -71,7 +74,7 @@ public class LogBenchmark {
     }
 
     /**
-     * Closes and deletes it.
+     * Closes and deletes the log.
      *
      * @throws IOException if a file cannot be deleted
      */
@@ -86,7 +89,7 @@ public class LogBenchmark {
     }
 
     /**
-     * Appends and forces; the score is for all records of one force.
+     * Appends the records and fsyncs. The score is per fsync, not per record.
      *
      * @return the durable end of the log
      * @throws StorageException if the disk fails

@@ -16,7 +16,9 @@ import org.openjdk.jmh.annotations.State;
 import org.openjdk.jmh.annotations.Warmup;
 import org.openjdk.jmh.infra.Blackhole;
 
-/** What it costs to hand a letter to the event loop, and to take it out again, while both sides are at it. */
+/**
+ * Measures the cost of passing an event to the event loop's mailbox, with producer and consumer running concurrently.
+ */
 @State(Scope.Group)
 @BenchmarkMode(Mode.AverageTime)
 @OutputTimeUnit(TimeUnit.NANOSECONDS)
@@ -30,7 +32,7 @@ public class MailboxBenchmark {
     private final Mail<Object> letter = loop -> {};
     private volatile int waiting;
 
-    /** One letter of a thread that calls the node. It waits while the loop is far behind, as a caller without room would. */
+    /** Adds one event, as an application thread does. Waits while the loop is far behind, to model backpressure. */
     @Benchmark
     @Group("handOver")
     @GroupThreads(1)
@@ -42,9 +44,9 @@ public class MailboxBenchmark {
     }
 
     /**
-     * All that waits, as one turn of the loop takes it.
+     * Drains all queued events, as one turn of the loop does.
      *
-     * @param letters gets them
+     * @param letters consumes the events
      */
     @Benchmark
     @Group("handOver")

@@ -17,8 +17,8 @@ import org.openjdk.jmh.annotations.State;
 import org.openjdk.jmh.annotations.Warmup;
 
 /**
- * What a slot costs when one thread drives many groups of three members, each busy: the next slot is always in another
- * group.
+ * Measures the cost per slot when one thread drives many busy groups of three members. Consecutive slots go to
+ * different groups.
  */
 @State(Scope.Thread)
 @BenchmarkMode(Mode.AverageTime)
@@ -29,7 +29,7 @@ import org.openjdk.jmh.annotations.Warmup;
 public class ManyGroupsBenchmark {
     private static final int MEMBERS = 3;
 
-    /** How many groups there are. */
+    /** The number of groups. */
     @Param({"1", "100", "1000", "10000"})
     public int groups;
 
@@ -37,7 +37,7 @@ public class ManyGroupsBenchmark {
     private CoreGroup[] all = new CoreGroup[0];
     private int next;
 
-    /** Founds them, with windows as small as those of many groups must be. */
+    /** Bootstraps the groups, with the small windows that running many groups requires. */
     @Setup
     public void found() {
         Parameters small = new Parameters(64, 128, 5, 25, 1, 256 << 10, 32L << 20, 64L << 10);
@@ -48,9 +48,9 @@ public class ManyGroupsBenchmark {
     }
 
     /**
-     * One slot, from the proposal to its execution everywhere.
+     * Proposes one slot in the next group and runs until every member has executed it.
      *
-     * @return the last slot executed in its group
+     * @return the last slot executed in that group
      */
     @Benchmark
     public long oneAfterTheOther() {

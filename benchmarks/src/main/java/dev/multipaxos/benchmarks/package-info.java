@@ -1,4 +1,4 @@
-/** Measurements; run with {@code java -jar benchmarks/target/benchmarks.jar}. Not published. */
+/** JMH microbenchmarks. Run them with {@code java -jar benchmarks/target/benchmarks.jar}. They are not published. */
 @NullMarked
 package dev.multipaxos.benchmarks;
 

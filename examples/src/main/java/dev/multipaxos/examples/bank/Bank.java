@@ -25,15 +25,14 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** Three members, clients that move money, and a leader that is killed: the total stays what it is, on every member. */
+/** Runs transfers on three members and kills the leader, to show that every member keeps the same total balance. */
 @Command(
         name = "bank",
-        description =
-                "Moves money between 1,000 accounts in a replicated SQL database of three processes, kills the leader,"
-                        + " starts it again, and compares what the members hold.",
+        description = "Moves money between 1,000 accounts in a replicated SQL database of three processes, kills"
+                + " and restarts the leader, and compares the members' data.",
         mixinStandardHelpOptions = true,
         sortOptions = false)
-@SuppressWarnings("NullAway.Init") // picocli fills the fields
+@SuppressWarnings("NullAway.Init") // picocli sets the fields.
 public final class Bank implements Callable<Integer> {
     private static final String TOTAL = "1000000";
     private static final int KILLED_AFTER = 5;
@@ -43,16 +42,21 @@ public final class Bank implements Callable<Integer> {
     @Option(
             names = "--seconds",
             defaultValue = "15",
-            description = "How long the clients work (default: ${DEFAULT-VALUE}).")
+            description = "How long the clients run, in seconds (default: ${DEFAULT-VALUE}).")
     private int seconds;
 
-    @Option(names = "--clients", defaultValue = "16", description = "How many clients (default: ${DEFAULT-VALUE}).")
+    @Option(
+            names = "--clients",
+            defaultValue = "16",
+            description = "The number of clients (default: ${DEFAULT-VALUE}).")
     private int clients;
 
     @Option(names = "--dir", paramLabel = "DIR", description = "Where the members keep their data (default: target).")
     private @Nullable Path dir;
 
-    @Option(names = "--stay", description = "Let the members go on afterwards until you press Enter, for bin/bank sql.")
+    @Option(
+            names = "--stay",
+            description = "Keep the members running until you press Enter, so that bin/bank sql can query them.")
     private boolean stay;
 
     @Spec
@@ -85,17 +89,18 @@ public final class Bank implements Callable<Integer> {
             members.add(new ServerProcess(
                     List.of("-Xmx256m"), program, directory, directory.resolve("member-" + id + ".log")));
         }
-        Thread cleaner = new Thread(() -> members.forEach(ServerProcess::close), "bank-cleaner"); // also at Ctrl-C
+        // Also runs on Ctrl-C.
+        Thread cleaner = new Thread(() -> members.forEach(ServerProcess::close), "bank-cleaner");
         Runtime.getRuntime().addShutdownHook(cleaner);
         members.forEach(ServerProcess::start);
         out.printf("Three members on %s; their data is in %s%n", String.join(", ", addresses), directory);
-        awaitEqual(out, "the accounts are there");
+        awaitEqual(out, "the accounts are created");
         work(out, addresses);
-        boolean equal = awaitEqual(out, "all members hold the same");
+        boolean equal = awaitEqual(out, "all members hold the same data");
         if (stay) {
             out.printf(
-                    "The members go on until you press Enter. Ask them: bin/bank sql --servers %s \"SELECT * FROM account"
-                            + " LIMIT 3\"%n",
+                    "The members keep running until you press Enter. Query them with: bin/bank sql"
+                            + " --servers %s \"SELECT * FROM account LIMIT 3\"%n",
                     String.join(",", addresses));
             System.in.read();
         }
@@ -128,16 +133,16 @@ public final class Bank implements Callable<Integer> {
                 if (second == KILLED_AFTER) {
                     killed = leader();
                     killed.kill();
-                    out.printf("       member %d, which led, is killed%n", members.indexOf(killed) + 1);
+                    out.printf("       killed the leader, member %d%n", members.indexOf(killed) + 1);
                 } else if (second == STARTED_AFTER && killed != null) {
                     killed.start();
-                    out.printf("       member %d is started again%n", members.indexOf(killed) + 1);
+                    out.printf("       restarted member %d%n", members.indexOf(killed) + 1);
                 }
             }
             tellers.stop();
             out.printf(
                     Locale.ROOT,
-                    "%,d transfers, %,d without effect for want of money, %,d failed%n",
+                    "%,d transfers, %,d declined for insufficient funds, %,d failed%n",
                     tellers.paid.get(),
                     tellers.refused.get(),
                     tellers.failed.get());
@@ -151,7 +156,7 @@ public final class Bank implements Callable<Integer> {
                 .orElse(members.get(0));
     }
 
-    /** {@return what each member's own copy held a moment ago} */
+    /** {@return the total that each member last reported for its own replica} */
     private String totals() {
         return members.stream()
                 .map(member -> member.isAlive() ? said(member).replaceAll("total (\\d+).*", "$1") : "-")
@@ -166,7 +171,7 @@ public final class Bank implements Callable<Integer> {
         return lines.isEmpty() ? "?" : lines.get(lines.size() - 1);
     }
 
-    /** Waits until all copies are equal, and have all of the money. */
+    /** Waits until all replicas are equal and have the full total. */
     private boolean awaitEqual(PrintWriter out, String what) throws InterruptedException {
         for (int i = 0; i < PATIENCE_SECONDS; i++) {
             List<String> copies = members.stream()
@@ -183,7 +188,10 @@ public final class Bank implements Callable<Integer> {
         return false;
     }
 
-    @Command(name = "sql", description = "Asks the members of a bank that stays.", mixinStandardHelpOptions = true)
+    @Command(
+            name = "sql",
+            description = "Queries the members of a bank that was started with --stay.",
+            mixinStandardHelpOptions = true)
     int sql(
             @Option(names = "--servers", required = true, split = ",", paramLabel = "HOST:PORT") String[] servers,
             @Parameters(paramLabel = "SELECT") String query) {
@@ -199,10 +207,10 @@ public final class Bank implements Callable<Integer> {
     }
 
     /**
-     * Makes the command line.
+     * Creates the command line.
      *
-     * @param out where results go
-     * @param err where complaints go
+     * @param out the stream for results
+     * @param err the stream for errors
      * @return the command line
      */
     static CommandLine commandLine(PrintWriter out, PrintWriter err) {
@@ -212,7 +220,7 @@ public final class Bank implements Callable<Integer> {
     /**
      * Runs the command line and exits.
      *
-     * @param args its words
+     * @param args the command-line arguments
      */
     public static void main(String[] args) {
         PrintWriter out = new PrintWriter(System.out, true, StandardCharsets.UTF_8);

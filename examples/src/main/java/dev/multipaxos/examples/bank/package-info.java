@@ -1,4 +1,4 @@
-/** Accounts in a replicated SQL database; {@code bin/bank} runs them, and kills the leader. */
+/** Bank accounts in a replicated SQL database. {@code bin/bank} runs the example and kills the leader. */
 @NullMarked
 package dev.multipaxos.examples.bank;
 

@@ -18,12 +18,12 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
-/** Three members in three processes, one of which is away until the others' journals do not reach back to it. */
+/** Three member processes, one of which stays offline until it can no longer catch up from the others' journals. */
 final class BigCluster implements AutoCloseable {
-    /** The member that is away. */
+    /** The id of the member that goes offline. */
     static final int AWAY = 3;
 
-    /** One that may take its place. */
+    /** The id of a member that can replace the offline member. */
     static final int NEW = 4;
 
     private static final int MEMBERS = 3;
@@ -39,12 +39,12 @@ final class BigCluster implements AutoCloseable {
     private final List<ServerProcess> servers = new ArrayList<>();
 
     /**
-     * Describes the three.
+     * Configures the members without starting them.
      *
-     * @param directory where their files go
-     * @param heapMib the memory of each
+     * @param directory the directory for their files
+     * @param heapMib the heap size of each member
      * @param stateMib the size of the state
-     * @param transferMibPerSecond how fast a snapshot is sent
+     * @param transferMibPerSecond the rate limit of snapshot transfers
      */
     BigCluster(Path directory, int heapMib, long stateMib, long transferMibPerSecond) {
         this.directory = directory;
@@ -68,7 +68,7 @@ final class BigCluster implements AutoCloseable {
         }
     }
 
-    /** Starts all founders that do not run. */
+    /** Starts the initial members that are not running. */
     void start() {
         servers.subList(0, MEMBERS).forEach(ServerProcess::start);
     }
@@ -77,12 +77,12 @@ final class BigCluster implements AutoCloseable {
         return servers.get(id - 1);
     }
 
-    /** The members that are not away. */
+    /** Returns the members that stay online. */
     List<ServerProcess> present() {
         return List.of(server(1), server(2));
     }
 
-    /** A client of some members. */
+    /** Returns a client that connects to the given members. */
     PaxosClient<Bytes, Long> client(Integer... ids) {
         return PaxosClient.builder(Codec.bytes(), Codec.int64())
                 .servers(IntStream.range(0, ids.length)
@@ -92,12 +92,12 @@ final class BigCluster implements AutoCloseable {
                 .start();
     }
 
-    /** {@return the files in which the members that are not away have their journals now} */
+    /** {@return the current journal segments of the members that stay online} */
     private List<Path> journals() throws IOException {
         return files(name -> name.startsWith("journal-"));
     }
 
-    /** The files of the members that are not away, by name. */
+    /** Returns the files of the online members whose names match. */
     private List<Path> files(Predicate<String> names) throws IOException {
         List<Path> found = new ArrayList<>();
         for (int id = 1; id <= MEMBERS; id++) {
@@ -112,10 +112,10 @@ final class BigCluster implements AutoCloseable {
     }
 
     /**
-     * Writes until the journals do not reach back any more to what they hold now: a snapshot stands for it, and who was away needs
-     * one.
+     * Writes until all current journal segments have been deleted. Only a snapshot then covers their slots, so the
+     * offline member needs a snapshot transfer.
      *
-     * @return how many commands were executed in all
+     * @return the total number of executed commands
      */
     long outgrowJournals(PaxosClient<Bytes, Long> client) throws IOException {
         List<Path> old = journals();
@@ -126,7 +126,7 @@ final class BigCluster implements AutoCloseable {
         return executed;
     }
 
-    /** Writes as much as makes each member take one more snapshot. */
+    /** Writes enough data to make each member take another snapshot. */
     void growBySnapshot(PaxosClient<Bytes, Long> client) {
         for (long written = 0;
                 written <= (long) SNAPSHOT_EVERY_MIB << 20;
@@ -143,7 +143,7 @@ final class BigCluster implements AutoCloseable {
         return open.stream().mapToLong(CompletableFuture::join).max().orElseThrow();
     }
 
-    /** Waits, while nobody writes, until no member that is not away has a snapshot in the making. */
+    /** Waits until no online member is writing a snapshot. No client may write during the wait. */
     void awaitNoSnapshot() throws IOException {
         for (int quiet = 0; quiet < QUIET_LOOKS; quiet++) {
             LockSupport.parkNanos(LOOK_NANOS);

@@ -12,8 +12,9 @@ import java.io.InputStream;
 import java.util.SplittableRandom;
 
 /**
- * A state of any size that takes no memory: all of it follows from a digest of the commands so far. A snapshot writes it out, and
- * whoever restores it checks every word. An answer, and the answer to a query, is how many commands were executed.
+ * A state of any size that uses no memory, because it is generated from a digest of the commands so far. A snapshot
+ * writes out the full state, and a restore verifies every word. Commands and queries both return the number of executed
+ * commands.
  */
 final class BigState implements StateMachine<Bytes, Long> {
     private static final int BUFFER_BYTES = 64 << 10;
@@ -23,9 +24,9 @@ final class BigState implements StateMachine<Bytes, Long> {
     private long count;
 
     /**
-     * Makes a state.
+     * Creates a state.
      *
-     * @param bytes its size
+     * @param bytes the size of the state
      */
     BigState(long bytes) {
         this.words = bytes / Long.BYTES;
@@ -68,7 +69,8 @@ final class BigState implements StateMachine<Bytes, Long> {
         SplittableRandom content = new SplittableRandom(digest);
         for (long word = 0; word < found; word++) {
             if (data.readLong() != content.nextLong()) {
-                throw new IOException("word " + word + " of " + found + " is not what was written");
+                throw new IOException(
+                        "word " + word + " of " + found + " in the snapshot differs from the expected content");
             }
         }
     }

@@ -7,21 +7,23 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ScopeType;
 
-/** A replicated state that is larger than memory, and what it costs to bring it to a member that was away. */
+/**
+ * Demonstrates a replicated state that is larger than memory, and measures its transfer to a member that was offline.
+ */
 @Command(
         name = "bigstate",
         description = "A replicated state that is larger than memory.",
         sortOptions = false,
         synopsisSubcommandLabel = "COMMAND",
         subcommands = {BigStateServer.class, SnapshotLatency.class})
-@SuppressWarnings("UnusedVariable") // picocli looks at the option
+@SuppressWarnings("UnusedVariable") // picocli reads the option.
 public final class BigStateProgram {
 
     @Option(
             names = {"-h", "--help"},
             usageHelp = true,
             scope = ScopeType.INHERIT,
-            description = "Explains the command.")
+            description = "Show this help and exit.")
     private boolean help;
 
     private BigStateProgram() {}
@@ -29,7 +31,7 @@ public final class BigStateProgram {
     /**
      * Runs the command line and exits.
      *
-     * @param args its words
+     * @param args the command-line arguments
      */
     public static void main(String[] args) {
         System.exit(new CommandLine(new BigStateProgram())

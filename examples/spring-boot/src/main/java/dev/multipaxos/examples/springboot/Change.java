@@ -11,14 +11,14 @@ import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A command of the map.
+ * A command that changes the map.
  *
  * @param key the key
- * @param value what it is to have; null to remove it
+ * @param value the new value, or null to remove the key
  */
 record Change(String key, @Nullable String value) {
 
-    /** How a change is written into the log. */
+    /** Encodes changes for the log. */
     static final Codec<Change> CODEC = Codec.of(Change::encode, Change::decode);
 
     private byte[] encode() {
@@ -30,7 +30,7 @@ record Change(String key, @Nullable String value) {
                 writeText(out, value);
             }
         } catch (IOException e) {
-            throw new UncheckedIOException(e); // memory does not fail
+            throw new UncheckedIOException(e); // Writing to a byte array cannot fail.
         }
         return bytes.toByteArray();
     }
@@ -40,11 +40,11 @@ record Change(String key, @Nullable String value) {
             String key = readText(in);
             return new Change(key, in.readBoolean() ? readText(in) : null);
         } catch (IOException e) {
-            throw new UncheckedIOException("not a change of the map", e);
+            throw new UncheckedIOException("cannot decode a map change", e);
         }
     }
 
-    /** Writes a text of any length, which {@link DataOutputStream#writeUTF} cannot. */
+    /** Writes a string of any length, unlike {@link DataOutputStream#writeUTF}. */
     static void writeText(DataOutputStream out, String text) throws IOException {
         byte[] bytes = text.getBytes(StandardCharsets.UTF_8);
         out.writeInt(bytes.length);
@@ -55,7 +55,7 @@ record Change(String key, @Nullable String value) {
         int length = in.readInt();
         byte[] bytes = in.readNBytes(length);
         if (bytes.length < length) {
-            throw new IOException("a text of " + length + " bytes ends after " + bytes.length);
+            throw new IOException("a string of " + length + " bytes is truncated after " + bytes.length + " bytes");
         }
         return new String(bytes, StandardCharsets.UTF_8);
     }

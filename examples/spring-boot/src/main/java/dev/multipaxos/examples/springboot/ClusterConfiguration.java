@@ -19,11 +19,13 @@ import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 
-/** Makes the member, and tells Spring whether it can serve. */
+/** Creates the node and reports its availability to Spring. */
 @Configuration
 class ClusterConfiguration {
 
-    /** The node starts with the application; Spring closes it, as it does with whatever has a method {@code close}. */
+    /**
+     * Starts the node with the application. Spring closes it on shutdown, like any bean with a {@code close} method.
+     */
     @Bean
     PaxosNode<Change, String> node(
             ConfigurableApplicationContext application,
@@ -39,8 +41,8 @@ class ClusterConfiguration {
     }
 
     /**
-     * Spring counts the application as ready when its runners have ended: here when the member has caught up with the others. The
-     * very first start of a cluster waits for all of them.
+     * Delays readiness until the member has caught up, since Spring marks the application ready only after its runners
+     * finish. The first start of a cluster waits for all members.
      */
     @Bean
     ApplicationRunner caughtUp(PaxosNode<Change, String> node) {
@@ -49,8 +51,9 @@ class ClusterConfiguration {
     }
 
     /**
-     * From then on the readiness probe, {@code /actuator/health/readiness}, is up while the member knows a leader. The liveness probe,
-     * {@code /actuator/health/liveness}, is down once the member has stopped by itself: whoever asks it starts the process again.
+     * Updates the probes after startup. The readiness probe, {@code /actuator/health/readiness}, is up while the member
+     * knows a leader. The liveness probe, {@code /actuator/health/liveness}, goes down if the member stops itself, so
+     * that the orchestrator restarts the process.
      */
     private record Probes(ConfigurableApplicationContext application) implements NodeListener {
 

@@ -3,14 +3,14 @@ package dev.multipaxos.examples.springboot;
 import org.springframework.boot.SpringApplication;
 import org.springframework.boot.autoconfigure.SpringBootApplication;
 
-/** One member of a replicated map, with a REST interface in front of it. */
+/** One member of a replicated map, with a REST API. */
 @SpringBootApplication
 public class MapApplication {
 
     /**
-     * Runs it.
+     * Starts the application.
      *
-     * @param args Spring's, for instance {@code --map.node=1}
+     * @param args Spring's arguments, for example {@code --map.node=1}
      */
     public static void main(String[] args) {
         SpringApplication.run(MapApplication.class, args);

@@ -16,7 +16,7 @@ import org.springframework.web.bind.annotation.PutMapping;
 import org.springframework.web.bind.annotation.RequestBody;
 import org.springframework.web.bind.annotation.RestController;
 
-/** The map for browsers and {@code curl}. No thread waits: Spring answers when the future is completed. */
+/** Serves the map over HTTP. No thread blocks, because Spring responds when the future completes. */
 @RestController
 class MapController {
     private final PaxosNode<Change, String> node;
@@ -43,12 +43,14 @@ class MapController {
                 .thenApply(value -> value == null ? ResponseEntity.notFound().build() : ResponseEntity.ok(value));
     }
 
-    /** The value from before the change; nothing if there was none. */
+    /** Responds with the previous value, or with 204 No Content if there was none. */
     private static ResponseEntity<String> found(@Nullable String before) {
         return before == null ? ResponseEntity.noContent().build() : ResponseEntity.ok(before);
     }
 
-    /** Says whether the caller may simply try again, or has to look first what became of the change. */
+    /**
+     * Responds with 503 if a retry is safe, or with 504 if the caller must first check whether the change was applied.
+     */
     @ExceptionHandler
     ResponseEntity<String> failed(PaxosException failure) {
         HttpStatus status = failure.mayHaveBeenApplied() ? HttpStatus.GATEWAY_TIMEOUT : HttpStatus.SERVICE_UNAVAILABLE;

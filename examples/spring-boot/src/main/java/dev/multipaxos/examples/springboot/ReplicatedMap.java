@@ -10,7 +10,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** The state that every member holds. It answers each change with the value that the key had before, or null. */
+/** The state that every member holds. The result of a change is the key's previous value, or null. */
 final class ReplicatedMap implements StateMachine<Change, String> {
     private final Map<String, String> values = new TreeMap<>();
 
@@ -19,7 +19,7 @@ final class ReplicatedMap implements StateMachine<Change, String> {
         return change.value() == null ? values.remove(change.key()) : values.put(change.key(), change.value());
     }
 
-    /** For {@link MapController}, through the node's reader. */
+    /** Called by {@link MapController} through the node's reader. */
     @Nullable
     String get(String key) {
         return values.get(key);
