@@ -1,11 +1,11 @@
 /**
- * The replication library: what an application touches ({@link dev.multipaxos}), what an implementor of a transport or a
- * storage touches ({@link dev.multipaxos.spi}), and the pure protocol ({@link dev.multipaxos.core}).
+ * The replication library: the API for applications ({@link dev.multipaxos}), the interfaces for transport and storage
+ * implementations ({@link dev.multipaxos.spi}), and the pure protocol ({@link dev.multipaxos.core}).
  */
-@SuppressWarnings("module") // the friends of the internal packages are compiled after this module
+@SuppressWarnings("module") // The targets of the qualified exports are compiled after this module.
 module dev.multipaxos {
     requires static transitive org.jspecify;
-    requires static jdk.jfr; // an image of Java may lack it
+    requires static jdk.jfr; // A custom runtime image may omit this module.
     requires com.google.protobuf;
     requires org.slf4j;
 

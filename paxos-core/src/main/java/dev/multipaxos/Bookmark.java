@@ -39,7 +39,8 @@ public final class Bookmark {
      */
     public static Bookmark at(long slot) {
         if (slot < 0) {
-            throw new IllegalArgumentException("slot " + slot + " must not be negative; 0 stands for nothing seen");
+            throw new IllegalArgumentException(
+                    "slot " + slot + " must not be negative; use 0 if no slot has been observed");
         }
         return new Bookmark(slot);
     }

@@ -66,12 +66,12 @@ public interface Codec<T> {
         };
     }
 
-    /** {@return a codec that encodes a long as 8 big-endian bytes, and a null result as zero bytes} */
+    /** {@return a codec that encodes a long as 8 big-endian bytes, and a null result as an empty byte sequence} */
     static Codec<Long> int64() {
         return new Codec<>() {
             @Override
             public Bytes encode(Long value) {
-                Objects.requireNonNull(value, "null is no number, and cannot be proposed");
+                Objects.requireNonNull(value, "the int64 codec cannot encode null, so null cannot be proposed");
                 byte[] bytes = new byte[Long.BYTES];
                 long rest = value;
                 for (int i = bytes.length - 1; i >= 0; i--) {
@@ -87,7 +87,7 @@ public interface Codec<T> {
             }
 
             @Override
-            @SuppressWarnings("NullAway") // a result may be null
+            @SuppressWarnings("NullAway") // A result may be null.
             public Long decode(Bytes bytes) {
                 return bytes.length() == 0
                         ? null
@@ -104,7 +104,8 @@ public interface Codec<T> {
 
             @Override
             public Bytes encode(String value) {
-                return Bytes.utf8(Objects.requireNonNull(value, "null is no text, and cannot be proposed"));
+                return Bytes.utf8(
+                        Objects.requireNonNull(value, "the utf8 codec cannot encode null, so null cannot be proposed"));
             }
 
             @Override
@@ -113,7 +114,7 @@ public interface Codec<T> {
             }
 
             @Override
-            @SuppressWarnings("NullAway") // a result may be null
+            @SuppressWarnings("NullAway") // A result may be null.
             public String decode(Bytes bytes) {
                 return bytes.equals(nullAnswer) ? null : bytes.toUtf8();
             }
@@ -128,7 +129,7 @@ public interface Codec<T> {
         return new Codec<>() {
             @Override
             public Bytes encode(Bytes value) {
-                return Objects.requireNonNull(value, "null is no bytes, and cannot be proposed");
+                return Objects.requireNonNull(value, "the bytes codec cannot encode null, so null cannot be proposed");
             }
 
             @Override

@@ -10,22 +10,22 @@ import java.util.List;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** Makes of a node's status what an operator wants to know. */
+/** Derives a node's health, with its problems and advice for the operator, from its status. */
 final class Diagnosis {
 
-    /** A disk that is merely busy answers sooner. */
+    /** A write that lasts this long counts as stalled. A disk that is merely busy completes writes sooner. */
     private static final Duration WRITE_MAX = Duration.ofMillis(500);
 
-    /** A good one takes a hundredth of that. */
+    /** A write that lasts this long counts as slow. A fast disk needs about a hundredth of this time. */
     private static final Duration SLOW_WRITE = Duration.ofMillis(100);
 
-    /** As is said of the thread of the state machine: it must not wait for anything. */
+    /** A command that runs this long counts as stalled, because the apply thread must never block. */
     private static final Duration EXECUTION_MAX = Duration.ofSeconds(5);
 
-    /** More than is under way where nothing is wrong. */
+    /** The maximum lag of a healthy node, in slots. It exceeds the number of slots in flight in normal operation. */
     static final long LAG_MAX = 10_000;
 
-    /** Of what may wait, so many percent are nearly all. */
+    /** The percentage of the limit on pending requests or on memory at which a node counts as busy. */
     private static final int BUSY_PERCENT = 90;
 
     private final NodeStatus status;
@@ -57,12 +57,12 @@ final class Diagnosis {
 
     private void lookAtTheEnd(@Nullable Throwable failure) {
         if (failure == null) {
-            add(Reason.STOPPED, "it was closed", "Start a new one if that was not meant");
+            add(Reason.STOPPED, "the node was closed", "Start a new node if this was not intended");
         } else {
             add(
                     Reason.STOPPED,
-                    "it has stopped: " + failure,
-                    "Remove the cause, and start the process again; the page on errors lists them");
+                    "the node has stopped: " + failure,
+                    "Fix the cause and restart the process; docs/guide/errors.md lists the causes");
         }
     }
 
@@ -71,9 +71,9 @@ final class Diagnosis {
         if (!awaited.isEmpty()) {
             add(
                     Reason.AWAITS_FOUNDERS,
-                    "it starts for the first time, and waits until more than half of the other members run, of nodes "
-                            + awaited,
-                    "Start them, with the same list of members");
+                    "the node is bootstrapping and needs more than half of the other initial members to be"
+                            + " running; it is waiting for nodes " + awaited,
+                    "Start those nodes with the same list of members");
         } else if (status.leader() == 0) {
             List<Integer> away = status.membership().members().stream()
                     .filter(Predicate.not(status.peers().connected()::contains))
@@ -81,10 +81,12 @@ final class Diagnosis {
                     .toList();
             add(
                     Reason.NO_LEADER,
-                    "it knows no leader" + (away.isEmpty() ? "" : ", and cannot reach nodes " + away),
+                    "no leader is known" + (away.isEmpty() ? "" : ", and nodes " + away + " are unreachable"),
                     away.isEmpty()
-                            ? "An election takes a moment; if this lasts, compare which members each of them can reach"
-                            : "Start them, or look at the network and at the log for refused connections");
+                            ? "An election may be in progress; if the problem persists, compare which"
+                                    + " peers each member can reach"
+                            : "Start those nodes, or check the network and search the log for refused"
+                                    + " connections");
         }
     }
 
@@ -94,15 +96,15 @@ final class Diagnosis {
         if (disk.level() != DiskSpace.Level.PLENTY) {
             add(
                     disk.isFull() ? Reason.DISK_FULL : Reason.DISK_LOW,
-                    "its disk has room for " + disk.usableBytes() + " more bytes only"
+                    "the disk has only " + disk.usableBytes() + " bytes of free space"
                             + (disk.reason().isEmpty() ? "" : " (" + disk.reason() + ")"),
-                    "Free space, or enlarge the volume; the node goes on by itself");
+                    "Free up space or enlarge the volume; the node recovers automatically");
         }
         if (storage.writing().compareTo(WRITE_MAX) >= 0) {
             add(
                     Reason.DISK_HANGS,
-                    "a write to its disk takes " + storage.writing().toMillis() + " ms so far",
-                    "Look at the disk, and at what else uses it");
+                    "a disk write has been in progress for " + storage.writing().toMillis() + " ms",
+                    "Check the disk and the other processes that use it");
         }
     }
 
@@ -112,40 +114,45 @@ final class Diagnosis {
         if (log.rebuilding()) {
             add(
                     Reason.REBUILDING,
-                    "it has lost a part of its log or its snapshot, and gets that back from other members",
-                    "Wait, and look at the disk: it has damaged a file");
+                    "the node has lost a part of its log or its snapshot, and is fetching that data from"
+                            + " other members",
+                    "Wait for the rebuild to finish, and check the disk, because a file was corrupted");
         }
         if (log.executing().compareTo(EXECUTION_MAX) >= 0) {
             add(
                     Reason.STATE_MACHINE_HANGS,
-                    "its state machine has not finished a command for "
+                    "the state machine has not finished a command for "
                             + log.executing().toSeconds() + " s",
-                    "Take a thread dump, and see what the thread paxos-" + status.node() + "-apply is in");
+                    "Take a thread dump and inspect the stack of the thread paxos-" + status.node() + "-apply");
         } else if (lag > LAG_MAX) {
-            add(Reason.LAGS, "it lacks " + lag + " slots that others have" + remedy(), cause(lag));
+            add(Reason.LAGS, "the node is " + lag + " slots behind other members" + remedy(), cause(lag));
         }
     }
 
-    /** What is done about it already. */
+    /** Describes how the node is catching up. */
     private String remedy() {
         return status.snapshot().transfers().stream()
                 .filter(transfer -> transfer.to() == status.node())
                 .findFirst()
-                .map(transfer -> ", and gets a snapshot from node " + transfer.from() + ", " + transfer.bytes() + " of "
-                        + transfer.totalBytes() + " bytes so far")
-                .orElse(", and gets them from the others");
+                .map(transfer -> ", and is receiving a snapshot from node " + transfer.from() + " (" + transfer.bytes()
+                        + " of " + transfer.totalBytes() + " bytes)")
+                .orElse(", and is catching up from them");
     }
 
-    /** Where most of it waits, there is the cause; what waits for the disk has been told to the state machine. */
+    /**
+     * Returns advice for the stage that holds most of the backlog. Slots that only wait for the disk have already been
+     * passed to the state machine.
+     */
     private String cause(long lag) {
         NodeStatus.Log log = status.log();
         if ((log.chosenUpTo() - log.executedSlot()) * 2 > lag) {
-            return "Its state machine is the slowest part: " + log.waitingBytes()
-                    + " bytes wait for it. Make apply quicker";
+            return "The state machine is the bottleneck: " + log.waitingBytes()
+                    + " bytes are waiting to be applied. Make apply faster";
         } else if (status.storage().writing().compareTo(SLOW_WRITE) >= 0) {
-            return "Its disk is slow: look at what else uses it";
+            return "The disk is slow: check the other processes that use it";
         }
-        return "Wait while that becomes less; else the network to it is too slow, or its process has too little memory or CPU";
+        return "Wait if the lag is decreasing; otherwise the network to this node is too slow, or the"
+                + " process has too little memory or CPU";
     }
 
     private void lookAtTheLoad() {
@@ -156,9 +163,10 @@ final class Diagnosis {
             add(
                     Reason.BUSY,
                     many
-                            ? load.pendingCalls() + " of " + load.pendingCallsMax() + " calls wait"
-                            : "it holds " + load.memoryBytes() + " of " + load.memoryBytesMax() + " bytes",
-                    "Have fewer calls open at a time; further ones are refused soon");
+                            ? load.pendingCalls() + " of at most " + load.pendingCallsMax() + " requests are pending"
+                            : "the node holds " + load.memoryBytes() + " of at most " + load.memoryBytesMax()
+                                    + " bytes in memory",
+                    "Reduce the number of concurrent requests; further requests will soon be rejected");
         }
     }
 }

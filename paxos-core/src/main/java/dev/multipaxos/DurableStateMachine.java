@@ -87,6 +87,7 @@ public interface DurableStateMachine<C, R> extends StateMachine<C, R> {
     /** Never called: see {@link #install}. */
     @Override
     default void restore(InputStream in) {
-        throw new UnsupportedOperationException("a durable state machine is set by install");
+        throw new UnsupportedOperationException(
+                "a durable state machine receives snapshots through install, not restore");
     }
 }

@@ -65,7 +65,7 @@ public final class Freshness {
     public static Freshness within(Duration age) {
         if (age.isNegative() || age.isZero()) {
             throw new IllegalArgumentException(
-                    "the age " + age + " must be positive; Consistency.LINEARIZABLE sees everything");
+                    "the age " + age + " must be positive; use Consistency.LINEARIZABLE to read the latest state");
         }
         return new Freshness(Consistency.LOCAL, age, null);
     }

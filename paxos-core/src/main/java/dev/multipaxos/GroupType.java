@@ -39,7 +39,7 @@ public final class GroupType<S extends StateMachine<C, R>, C, R> {
         S make(String group, int store);
     }
 
-    /** The application's function. The host's threads use its class loader. */
+    /** The factory function that the application supplied. The host's threads use its class loader. */
     private final Object origin;
 
     private final String name;
@@ -101,7 +101,7 @@ public final class GroupType<S extends StateMachine<C, R>, C, R> {
         int bytes = Bytes.utf8(Objects.requireNonNull(name, "name")).length();
         if (bytes == 0 || bytes > NAME_BYTES_MAX) {
             throw new IllegalArgumentException(
-                    "the name of a " + of + " must have 1 to " + NAME_BYTES_MAX + " bytes, and has " + bytes);
+                    "the name of a " + of + " must have 1 to " + NAME_BYTES_MAX + " bytes, but has " + bytes);
         }
         for (int at = 0; at < name.length(); at = name.offsetByCodePoints(at, 1)) {
             int letter = name.codePointAt(at);
@@ -111,7 +111,8 @@ public final class GroupType<S extends StateMachine<C, R>, C, R> {
                     || Character.getType(letter) == Character.SURROGATE
                     || (isAtEnd && Character.isSpaceChar(letter))) {
                 throw new IllegalArgumentException(String.format(
-                        "the name of a %s has U+%04X behind \"%s\": it may have no control character, no byte-order mark, no half of a character, and no space at its ends",
+                        "the name of a %s has U+%04X after \"%s\": it must not contain control characters,"
+                                + " byte-order marks or unpaired surrogates, or start or end with a space",
                         of, letter, name.substring(0, at)));
             }
         }

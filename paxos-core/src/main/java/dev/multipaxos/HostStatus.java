@@ -6,27 +6,28 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How a {@link PaxosHost} is. Later versions may tell more.
+ * The status of a {@link PaxosHost} at one moment. Later versions may add components.
  *
- * @param host its id
- * @param hosts all hosts, ascending
- * @param inTouch the others that it hears and that hear it, ascending
- * @param catalogLeader the host that leads the catalog; 0 if none is known, and then no group is created, moved or
- *     removed
- * @param groups how many groups are on this host
- * @param leading how many of them it leads
- * @param resting how many rest
- * @param opening how many do not run yet
- * @param stopped how many have stopped
- * @param moving how many are changing their hosts
- * @param leaderless of how many that run no leader is known
- * @param leaderlessFor for how long that has been so with the worst of them
- * @param hanging the names of the groups whose state machines have held a thread for a second or more
- * @param pendingCalls how many calls wait, of all groups
- * @param disk how much room the storage has
- * @param running false once it has stopped or was closed
- * @param failure what has stopped it; null if nothing has failed
- * @param security its certificates and storage keys; {@link SecurityStatus#problems} has the warnings about them
+ * @param host the id of this host
+ * @param hosts the ids of all hosts, in ascending order
+ * @param inTouch the ids of the other hosts that are reachable in both directions, in ascending order
+ * @param catalogLeader the host that leads the catalog, or 0 if no leader is known, in which case no group can be
+ *     created, moved or removed
+ * @param groups the number of groups on this host
+ * @param leading the number of groups that this host leads
+ * @param resting the number of quiescent (idle) groups
+ * @param opening the number of groups that are not running yet
+ * @param stopped the number of groups that have stopped
+ * @param moving the number of groups that are moving between hosts
+ * @param leaderless the number of running groups without a known leader
+ * @param leaderlessFor the longest time for which one of those groups has been without a known leader
+ * @param hanging the names of the stalled groups, whose state machines have occupied a thread for a second or more
+ * @param pendingCalls the number of pending requests, for all groups together
+ * @param disk the free space of the storage
+ * @param running false once the host has stopped or was closed
+ * @param failure the error that stopped the host, or null if it has not failed
+ * @param security the host's certificates and storage keys; {@link SecurityStatus#problems} returns the warnings about
+ *     them
  */
 public record HostStatus(
         int host,

@@ -12,9 +12,9 @@ import org.jspecify.annotations.Nullable;
  * The configured identity and addresses of a node or a host.
  *
  * @param kind "node" or "host", for use in messages
- * @param membership the initial members, or null if it joins a running cluster or none were configured
- * @param joining the settings for joining, or null if it does not join
- * @param bind the listen address, or null to listen on its own address
+ * @param membership the initial members, or null if the node joins a running cluster or no members were configured
+ * @param joining the settings for joining a running cluster, or null if the node does not join one
+ * @param bind the listen address, or null to listen on the node's own address
  */
 record Introduction(
         String kind,
@@ -49,8 +49,8 @@ record Introduction(
         if (joining != null) {
             problems.addAll(joinProblems(joining));
         } else if (membership == null) {
-            problems.add("member(id, membership) is missing: say which member this " + kind
-                    + " is, and who all of them are;" + " or join(…), if the cluster runs already");
+            problems.add("member(id, membership) is missing: specify the id of this " + kind
+                    + " and the initial members, or use join(…) if the cluster is already running");
         } else {
             problems.addAll(membership.problems());
             if (membership.members().stream().noneMatch(member -> member.id() == id)) {
@@ -58,10 +58,10 @@ record Introduction(
             }
         }
         if (storage == null) {
-            problems.add("storage(…) is missing: give the " + kind + " a FileStorage");
+            problems.add("storage(…) is missing: configure the " + kind + " with a FileStorage");
         }
         if (transport == null) {
-            problems.add("transport(…) is missing: give the " + kind + " a NettyTransport");
+            problems.add("transport(…) is missing: configure the " + kind + " with a NettyTransport");
         }
         return problems;
     }
@@ -86,7 +86,7 @@ record Introduction(
             problems.add("join: " + zone);
         }
         if (wanted.seeds().isEmpty()) {
-            problems.add("join: name the address of at least one member");
+            problems.add("join: specify the address of at least one member");
         }
         for (String seed : wanted.seeds()) {
             String problem = Address.remoteProblem(seed);

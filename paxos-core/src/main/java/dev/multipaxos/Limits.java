@@ -88,7 +88,7 @@ public record Limits(
         return withMemoryBytes(Math.min(MEMORY_BYTES_DEFAULT, Math.max(heapBytes / 2, memoryBytesMin())));
     }
 
-    /** The least memory at which the largest frame fits into its share; see {@link #problems}. */
+    /** Returns the smallest memory limit at which the largest frame fits into its share; see {@link #problems}. */
     private long memoryBytesMin() {
         return ANSWERS_SHARE_BYTES + 2L * PARTS * frameBytes;
     }
@@ -219,18 +219,18 @@ public record Limits(
             problems.add("ring " + ring + " must be at least 2 × alpha (" + 2L * alpha + ")");
         }
         if (valueBytes + (long) FRAME_OVERHEAD_BYTES > frameBytes) {
-            problems.add("frameBytes " + frameBytes + " must hold the largest value, " + valueBytes + " bytes, and "
+            problems.add("frameBytes " + frameBytes + " must hold the largest value, " + valueBytes + " bytes, plus "
                     + FRAME_OVERHEAD_BYTES
-                    + " bytes besides: an entry too large for a frame would block every election");
+                    + " bytes of overhead: an entry too large for a frame would block every election");
         }
         if (batchBytes + (long) FRAME_OVERHEAD_BYTES > frameBytes) {
-            problems.add("frameBytes " + frameBytes + " must hold a batch of " + batchBytes + " bytes and "
-                    + FRAME_OVERHEAD_BYTES + " bytes besides");
+            problems.add("frameBytes " + frameBytes + " must hold a batch of " + batchBytes + " bytes plus "
+                    + FRAME_OVERHEAD_BYTES + " bytes of overhead");
         }
         long slotBytes = Math.max(valueBytes, batchBytes) + (long) FRAME_OVERHEAD_BYTES;
-        fits(problems, pendingBytes(), "commands that wait", "the largest value", valueBytes);
+        fits(problems, pendingBytes(), "pending commands", "the largest value", valueBytes);
         fits(problems, inFlightBytes(), "slots in flight", "the largest slot", slotBytes);
-        fits(problems, arrivingBytes() / 4, "a client's frames that arrive", "the largest frame", frameBytes);
+        fits(problems, arrivingBytes() / 4, "incoming frames from a client", "the largest frame", frameBytes);
         long most = Math.max(heapBytes / 4 * 3, memoryBytesMin());
         if (memoryBytes > most) {
             problems.add("memoryBytes " + memoryBytes + " does not fit into the heap of " + heapBytes
@@ -241,8 +241,8 @@ public record Limits(
 
     private void fits(List<String> problems, long share, String holder, String largest, long bytes) {
         if (bytes > share) {
-            problems.add("memoryBytes " + memoryBytes + " leaves " + share + " bytes for " + holder + "; " + largest
-                    + " has " + bytes);
+            problems.add("memoryBytes " + memoryBytes + " leaves " + share + " bytes for " + holder + ", but " + largest
+                    + " needs " + bytes);
         }
     }
 

@@ -127,7 +127,7 @@ public final class Members {
     public Members withQuorums(int phase1, int phase2) {
         if (phase1 <= 0 || phase2 <= 0) {
             throw new IllegalArgumentException("quorums of " + phase1 + " and " + phase2
-                    + " members must be positive; without withQuorums(…) a majority decides");
+                    + " members must be positive; omit withQuorums(…) to use majorities");
         }
         return new Members(carrier, id, phase1, phase2, deadline, zones);
     }
@@ -199,7 +199,7 @@ public final class Members {
      */
     public MembershipChange change(Set<Integer> removed, Set<Integer> added) {
         if (removed.isEmpty() && added.isEmpty() && zones == null) {
-            throw new IllegalArgumentException("a change of the members names at least one node");
+            throw new IllegalArgumentException("a membership change must add or remove at least one node");
         }
         for (Set<Integer> named : List.of(removed, added)) {
             for (int node : named) {
@@ -209,14 +209,14 @@ public final class Members {
             }
             if (named.size() > Membership.MEMBERS_MAX) {
                 throw new IllegalArgumentException("a cluster has at most " + Membership.MEMBERS_MAX
-                        + " members, and a change cannot name " + named.size());
+                        + " members, so a change cannot list " + named.size() + " nodes");
             }
         }
         for (int node : added) {
             if (removed.contains(node)) {
-                throw new IllegalArgumentException(
-                        "node " + node + " is to be removed and added: a removed id never returns."
-                                + " Start the machine with an empty directory and a new id, and add that");
+                throw new IllegalArgumentException("node " + node
+                        + " cannot be both removed and added, because a removed id is never reused. Start the"
+                        + " machine with an empty directory and a new id, and add that id");
             }
         }
         if (deadline.isNegative() || deadline.isZero()) {

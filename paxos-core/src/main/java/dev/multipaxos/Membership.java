@@ -171,14 +171,15 @@ public record Membership(List<Member> members, int phase1, int phase2) {
             if (member.id() <= 0) {
                 problems.add("member " + member + ": node ids must be positive");
             } else if (!ids.add(member.id())) {
-                problems.add("node id " + member.id() + " is given to two members");
+                problems.add("node id " + member.id() + " is assigned to two members");
             }
             String address = Address.remoteProblem(member.address());
             if (!address.isEmpty()) {
                 problems.add("member " + member + ": " + address);
             } else if (!addresses.add(Address.plain(member.address()))) {
                 problems.add("address " + member.address()
-                        + " is given to two members, perhaps written in two ways: each needs an address of its own");
+                        + " is assigned to two members, possibly with different spellings: each member needs"
+                        + " its own address");
             }
         }
         Set<String> zones = zones();
@@ -195,7 +196,7 @@ public record Membership(List<Member> members, int phase1, int phase2) {
         for (Member member : members) {
             if (member.zone().isEmpty()) {
                 problems.add("member " + member
-                        + " has no zone, and others have one: say of each member in which zone it" + " is, or of none");
+                        + " has no zone, but other members do: assign a zone to every member or to none");
             }
         }
         for (String zone : zones) {
@@ -206,7 +207,7 @@ public record Membership(List<Member> members, int phase1, int phase2) {
         }
         if (zones.size() == 1 && members.size() > 1) {
             problems.add("all members are in zone " + zones.iterator().next()
-                    + ": name three zones or more that fail one by one, or none");
+                    + ": use three or more zones that fail independently, or no zones");
         }
     }
 
@@ -216,8 +217,9 @@ public record Membership(List<Member> members, int phase1, int phase2) {
             problems.add("quorums of " + phase1 + " (phase 1) and " + phase2
                     + " (phase 2) must each be between 1 and the number of " + voters + ", " + count);
         } else if (!majority && phase1 + phase2 <= count) {
-            problems.add("the first " + phase1 + " " + voters + " (phase 1) and the last " + phase2 + " " + voters
-                    + " (phase 2) of " + count + " do not meet: the two sizes must add up to more than " + count);
+            problems.add("quorums of " + phase1 + " " + voters + " (phase 1) and " + phase2 + " " + voters
+                    + " (phase 2) out of " + count + " do not always intersect: the two sizes must add up to more than "
+                    + count);
         }
     }
 

@@ -16,7 +16,10 @@ public final class NodeHealth {
     public enum Reason {
         /** The node was closed, or has stopped with a {@link NodeStatus#failure}. */
         STOPPED(true),
-        /** The bootstrap of the cluster waits for other members: {@link NodeStatus.Members#awaitedFounders}. */
+        /**
+         * The cluster is bootstrapping, and the node is waiting for other initial members: {@link
+         * NodeStatus.Members#awaitedFounders}.
+         */
         AWAITS_FOUNDERS(true),
         /** The node knows no leader. */
         NO_LEADER(true),
@@ -32,7 +35,7 @@ public final class NodeHealth {
         LAGS(true),
         /** The disk has little free space. */
         DISK_LOW(false),
-        /** The pending calls are close to their limit in number or memory. */
+        /** The pending requests are close to their limit in number or memory. */
         BUSY(false),
         /** A certificate expires within 30 days, and is in the last fifth of its validity period. */
         CERTIFICATE_EXPIRING(false),
@@ -60,7 +63,10 @@ public final class NodeHealth {
             return keepsFromWork;
         }
 
-        /** {@return whether it concerns certificates or keys, so that {@link SecurityStatus#problems} reports it} */
+        /**
+         * {@return whether the problem concerns certificates or keys, so that {@link SecurityStatus#problems} reports
+         * it}
+         */
         public boolean isAboutSecurity() {
             return preventsRestart()
                     || this == CERTIFICATE_EXPIRING
@@ -68,7 +74,7 @@ public final class NodeHealth {
                     || this == OLD_KEY_IN_USE;
         }
 
-        /** {@return whether the node, if it were restarted now, would fail to start or to connect to the others} */
+        /** {@return whether a restart would now fail, or would leave the node unable to connect to its peers} */
         public boolean preventsRestart() {
             return this == CERTIFICATE_INVALID || this == CERTIFICATE_UNREADABLE || this == KEY_MISSING;
         }
@@ -91,7 +97,9 @@ public final class NodeHealth {
             return reason;
         }
 
-        /** {@return a human-readable description, such as {@code it knows no leader, and cannot reach nodes [2, 3]}} */
+        /**
+         * {@return a human-readable description, such as {@code no leader is known, and nodes [2, 3] are unreachable}}
+         */
         public String what() {
             return what;
         }

@@ -109,12 +109,12 @@ public interface NodeListener {
     default void snapshotTransferEnded(SnapshotTransfer transfer, boolean whole) {}
 
     /**
-     * Called when the members detect that their state machines have diverged. Either a machine has faulty memory or the
-     * state machine is not deterministic; see {@code docs/guide/differing-copies.md}. This node keeps running; a node
-     * that stops because of the divergence calls {@link #stopped}. The event is repeated once an hour while the same
-     * members differ.
+     * Called when the members detect replica divergence: their state machines differ after the same log. Either a
+     * machine has faulty memory or the state machine is not deterministic; see {@code docs/guide/differing-copies.md}.
+     * This node keeps running; a node that stops because of the divergence calls {@link #stopped}. The event is
+     * repeated once an hour while the same members differ.
      *
-     * @param what a human-readable description of the members and slots affected, and of what to do
+     * @param what a human-readable description of the affected members and slots, with advice
      */
     default void copiesDiffer(String what) {}
 

@@ -51,7 +51,7 @@ public final class NodeStatus extends NodeStatusProperties {
         /** {@return the last slot that has been dropped from memory} */
         long clearedUpTo();
 
-        /** {@return the bytes of chosen commands that wait to be applied} */
+        /** {@return the bytes of chosen commands that are waiting to be applied} */
         long waitingBytes();
 
         /**
@@ -115,18 +115,18 @@ public final class NodeStatus extends NodeStatusProperties {
 
     /** The node's pending requests and memory use. */
     public sealed interface Load {
-        /** {@return the number of pending calls, including those of remote clients} */
+        /** {@return the number of pending requests, including those of remote clients} */
         int pendingCalls();
 
-        /** {@return the maximum number of pending calls, {@link Limits#pendingCalls}} */
+        /** {@return the maximum number of pending requests, {@link Limits#pendingCalls}} */
         int pendingCallsMax();
 
         /** {@return the bytes of pending commands} */
         long pendingBytes();
 
         /**
-         * {@return the total bytes of payload in memory} This includes pending calls, received frames, slots and the
-         * results that sessions keep. It exceeds {@link Limits#memoryBytes} only by data in transit between these.
+         * {@return the total bytes of payload in memory} This includes pending requests, received frames, slots and the
+         * results that sessions cache. It exceeds {@link Limits#memoryBytes} only by data in transit between these.
          */
         long memoryBytes();
 
@@ -185,7 +185,7 @@ public final class NodeStatus extends NodeStatusProperties {
 
         /** {@return whether this node is a {@linkplain PaxosNode#witness witness}} */
         default boolean isWitness() {
-            return ownVersion() == Integer.MAX_VALUE; // a witness accepts every version of the application
+            return ownVersion() == Integer.MAX_VALUE; // A witness supports every application version.
         }
 
         /**
@@ -204,8 +204,8 @@ public final class NodeStatus extends NodeStatusProperties {
         int valueBytes();
 
         /**
-         * {@return a human-readable description of the backup or survivor that the cluster was restored from; empty if
-         * it was not restored}
+         * {@return a human-readable description of the backup or surviving replica that the cluster was restored from;
+         * empty if it was not restored}
          */
         String origin();
     }
@@ -359,7 +359,10 @@ public final class NodeStatus extends NodeStatusProperties {
         return whole.leader;
     }
 
-    /** {@return {@link #leader}} It is declared beside {@link #isLeader}, or Jackson would serialise that instead. */
+    /**
+     * {@return {@link #leader}} This method is declared next to {@link #isLeader} because Jackson would otherwise
+     * serialise that method as the {@code leader} property.
+     */
     public int getLeader() {
         return whole.leader;
     }
@@ -423,7 +426,7 @@ public final class NodeStatus extends NodeStatusProperties {
         return whole.membership;
     }
 
-    /** {@return its certificates and storage keys} */
+    /** {@return the status of the node's certificates and storage keys} */
     public SecurityStatus security() {
         return whole.security;
     }
@@ -475,7 +478,7 @@ public final class NodeStatus extends NodeStatusProperties {
                 case LEADER -> "leads";
                 case CANDIDATE -> "campaigns";
                 case FOLLOWER -> leader == 0 ? "knows no leader" : "follows node " + leader;
-                case STOPPED -> failure == null ? "was closed" : "has stopped, " + failure;
+                case STOPPED -> failure == null ? "was closed" : "has stopped: " + failure;
             };
         }
     }
@@ -493,10 +496,9 @@ public final class NodeStatus extends NodeStatusProperties {
         @Override
         public String toString() {
             return "chosen up to slot " + chosenUpTo
-                    + (knownUpTo == chosenUpTo ? "" : ", elsewhere up to " + knownUpTo) + ", executed up to "
-                    + executedSlot + ", cleared up to "
-                    + clearedUpTo
-                    + (waitingBytes == 0 ? "" : ", " + waitingBytes + " bytes wait for the state machine")
+                    + (knownUpTo == chosenUpTo ? "" : ", on other members up to " + knownUpTo) + ", executed up to "
+                    + executedSlot + ", cleared up to " + clearedUpTo
+                    + (waitingBytes == 0 ? "" : ", " + waitingBytes + " bytes waiting to be applied")
                     + (executing.toMillis() < SHOWN_MILLIS ? "" : ", executing for " + executing.toMillis() + " ms")
                     + (rebuilding ? ", rebuilding" : "");
         }
@@ -510,8 +512,8 @@ public final class NodeStatus extends NodeStatusProperties {
                     .map(one -> "node " + one.from() + " to node " + one.to() + ": slot " + one.slot() + ", "
                             + one.bytes() + " of " + one.totalBytes() + " bytes")
                     .toList();
-            return (slot == 0 ? "none" : "slot " + slot + " of " + time)
-                    + (moving.isEmpty() ? "" : ", on their way " + moving);
+            return (slot == 0 ? "none" : "slot " + slot + " written at " + time)
+                    + (moving.isEmpty() ? "" : ", transfers in progress " + moving);
         }
     }
 
@@ -520,8 +522,8 @@ public final class NodeStatus extends NodeStatusProperties {
             implements Storage {
         @Override
         public String toString() {
-            return Long.toHexString(id) + ", start " + bootCount + ", " + durablePosition + " bytes durable, room "
-                    + disk.level()
+            return Long.toHexString(id) + ", boot count " + bootCount + ", " + durablePosition
+                    + " bytes durable, disk space " + disk.level()
                     + (disk.reason().isEmpty() ? "" : " (" + disk.reason() + ")")
                     + (writing.toMillis() < SHOWN_MILLIS ? "" : ", writing for " + writing.toMillis() + " ms")
                     + (readsPastCache ? "" : ", reads only through the page cache");
@@ -539,8 +541,8 @@ public final class NodeStatus extends NodeStatusProperties {
             implements Load {
         @Override
         public String toString() {
-            return pendingCalls + " calls with " + pendingBytes + " bytes wait, " + memoryBytes + " bytes held, "
-                    + sessions + " sessions, " + framesDropped + " frames dropped";
+            return pendingCalls + " pending requests with " + pendingBytes + " bytes, " + memoryBytes
+                    + " bytes in memory, " + sessions + " sessions, " + framesDropped + " frames dropped";
         }
     }
 
@@ -565,9 +567,11 @@ public final class NodeStatus extends NodeStatusProperties {
             implements Members {
         @Override
         public String toString() {
-            return (members.isEmpty() ? "" : "members " + members + (isSettled ? ", " : ", not settled yet, "))
-                    + (awaitedFounders.isEmpty() ? "founded" : "waits for the founders " + awaitedFounders)
-                    + (ownVersion == 0 ? "" : ", version " + version + ", this node's " + ownVersion)
+            return (members.isEmpty() ? "" : "members " + members + (isSettled ? ", " : ", change in progress, "))
+                    + (awaitedFounders.isEmpty()
+                            ? "bootstrapped"
+                            : "waiting for the initial members " + awaitedFounders)
+                    + (ownVersion == 0 ? "" : ", version " + version + " (this node: " + ownVersion + ")")
                     + (valueBytes == 0 ? "" : ", commands of up to " + valueBytes + " bytes")
                     + (origin.isEmpty() ? "" : ", " + origin);
         }

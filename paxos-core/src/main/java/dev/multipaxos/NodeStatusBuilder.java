@@ -11,7 +11,7 @@ import java.util.Objects;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** Collects what a {@link NodeStatus} tells; {@link NodeStatus#builder} begins one. */
+/** Builds a {@link NodeStatus}, for example in a test. Create a builder with {@link NodeStatus#builder}. */
 public final class NodeStatusBuilder {
     int node = 1;
     int group = 1;
@@ -65,193 +65,321 @@ public final class NodeStatusBuilder {
 
     NodeStatusBuilder() {}
 
-    /** {@return this} Sets {@link NodeStatus#node}; 1 unless called. */
+    /**
+     * Sets {@link NodeStatus#node}. The default is 1.
+     *
+     * @return this builder
+     */
     public NodeStatusBuilder node(int node) {
         this.node = node;
         return this;
     }
 
-    /** {@return this} Sets {@link NodeStatus#group}; 1 unless called. */
+    /**
+     * Sets {@link NodeStatus#group}. The default is 1.
+     *
+     * @return this builder
+     */
     public NodeStatusBuilder group(int group) {
         this.group = group;
         return this;
     }
 
-    /** {@return this} Sets {@link NodeStatus#role}; a follower unless called. */
+    /**
+     * Sets {@link NodeStatus#role}. The default is {@link NodeStatus.Role#FOLLOWER}.
+     *
+     * @return this builder
+     */
     public NodeStatusBuilder role(NodeStatus.Role role) {
         this.role = Objects.requireNonNull(role, "role");
         return this;
     }
 
-    /** {@return this} Sets {@link NodeStatus#leader}; 0 unless called. */
+    /**
+     * Sets {@link NodeStatus#leader}. The default is 0.
+     *
+     * @return this builder
+     */
     public NodeStatusBuilder leader(int leader) {
         this.leader = leader;
         return this;
     }
 
-    /** {@return this} Sets {@link NodeStatus#ballot}; the lowest unless called. */
+    /**
+     * Sets {@link NodeStatus#ballot}. The default is {@link Ballot#ZERO}.
+     *
+     * @return this builder
+     */
     public NodeStatusBuilder ballot(Ballot ballot) {
         this.ballot = Objects.requireNonNull(ballot, "ballot");
         return this;
     }
 
-    /** {@return this} Sets {@link NodeStatus#port}; 0 unless called. */
+    /**
+     * Sets {@link NodeStatus#port}. The default is 0.
+     *
+     * @return this builder
+     */
     public NodeStatusBuilder port(int port) {
         this.port = port;
         return this;
     }
 
-    /** {@return this} Sets {@link NodeStatus#failure}; null unless called. */
+    /**
+     * Sets {@link NodeStatus#failure}. The default is null.
+     *
+     * @return this builder
+     */
     public NodeStatusBuilder failure(@Nullable Throwable failure) {
         this.failure = failure;
         return this;
     }
 
-    /** {@return this} Sets {@link NodeStatus.Log#chosenUpTo}; 0 unless called. */
+    /**
+     * Sets {@link NodeStatus.Log#chosenUpTo}. The default is 0.
+     *
+     * @return this builder
+     */
     public NodeStatusBuilder chosenUpTo(long chosenUpTo) {
         this.chosenUpTo = chosenUpTo;
         return this;
     }
 
-    /** {@return this} Sets {@link NodeStatus.Log#knownUpTo}; that of {@link #chosenUpTo} unless it is higher. */
+    /**
+     * Sets {@link NodeStatus.Log#knownUpTo}. The status reports the higher of this value and {@link #chosenUpTo}.
+     *
+     * @return this builder
+     */
     public NodeStatusBuilder knownUpTo(long knownUpTo) {
         this.knownUpTo = knownUpTo;
         return this;
     }
 
-    /** {@return this} Sets {@link NodeStatus.Log#executedSlot}; 0 unless called. */
+    /**
+     * Sets {@link NodeStatus.Log#executedSlot}. The default is 0.
+     *
+     * @return this builder
+     */
     public NodeStatusBuilder executedSlot(long executedSlot) {
         this.executedSlot = executedSlot;
         return this;
     }
 
-    /** {@return this} Sets {@link NodeStatus.Log#clearedUpTo}; 0 unless called. */
+    /**
+     * Sets {@link NodeStatus.Log#clearedUpTo}. The default is 0.
+     *
+     * @return this builder
+     */
     public NodeStatusBuilder clearedUpTo(long clearedUpTo) {
         this.clearedUpTo = clearedUpTo;
         return this;
     }
 
-    /** {@return this} Sets {@link NodeStatus.Log#waitingBytes}; 0 unless called. */
+    /**
+     * Sets {@link NodeStatus.Log#waitingBytes}. The default is 0.
+     *
+     * @return this builder
+     */
     public NodeStatusBuilder waitingBytes(long waitingBytes) {
         this.waitingBytes = waitingBytes;
         return this;
     }
 
-    /** {@return this} Sets {@link NodeStatus.Log#executing}; zero unless called. */
+    /**
+     * Sets {@link NodeStatus.Log#executing}. The default is zero.
+     *
+     * @return this builder
+     */
     public NodeStatusBuilder executing(Duration executing) {
         this.executing = Objects.requireNonNull(executing, "executing");
         return this;
     }
 
-    /** {@return this} Sets {@link NodeStatus.Log#time}; 1970 unless called. */
+    /**
+     * Sets {@link NodeStatus.Log#time}. The default is the epoch.
+     *
+     * @return this builder
+     */
     public NodeStatusBuilder logTime(Instant logTime) {
         this.logTime = Objects.requireNonNull(logTime, "logTime");
         return this;
     }
 
-    /** {@return this} Sets {@link NodeStatus.Log#rebuilding}; false unless called. */
+    /**
+     * Sets {@link NodeStatus.Log#rebuilding}. The default is false.
+     *
+     * @return this builder
+     */
     public NodeStatusBuilder rebuilding(boolean rebuilding) {
         this.rebuilding = rebuilding;
         return this;
     }
 
-    /** {@return this} Sets {@link NodeStatus.Snapshots#slot}; 0 unless called. */
+    /**
+     * Sets {@link NodeStatus.Snapshots#slot}. The default is 0.
+     *
+     * @return this builder
+     */
     public NodeStatusBuilder snapshotSlot(long snapshotSlot) {
         this.snapshotSlot = snapshotSlot;
         return this;
     }
 
-    /** {@return this} Sets {@link NodeStatus.Snapshots#time}; null unless called. */
+    /**
+     * Sets {@link NodeStatus.Snapshots#time}. The default is null.
+     *
+     * @return this builder
+     */
     public NodeStatusBuilder snapshotTime(@Nullable Instant snapshotTime) {
         this.snapshotTime = snapshotTime;
         return this;
     }
 
-    /** {@return this} Sets {@link NodeStatus.Snapshots#transfers}; none unless called. */
+    /**
+     * Sets {@link NodeStatus.Snapshots#transfers}. The default is empty.
+     *
+     * @return this builder
+     */
     public NodeStatusBuilder transfers(List<SnapshotTransfer> transfers) {
         this.transfers = List.copyOf(transfers);
         return this;
     }
 
-    /** {@return this} Sets {@link NodeStatus.Storage#id}; 0 unless called. */
+    /**
+     * Sets {@link NodeStatus.Storage#id}. The default is 0.
+     *
+     * @return this builder
+     */
     public NodeStatusBuilder storageId(long storageId) {
         this.storageId = storageId;
         return this;
     }
 
-    /** {@return this} Sets {@link NodeStatus.Storage#bootCount}; 1 unless called. */
+    /**
+     * Sets {@link NodeStatus.Storage#bootCount}. The default is 1.
+     *
+     * @return this builder
+     */
     public NodeStatusBuilder bootCount(long bootCount) {
         this.bootCount = bootCount;
         return this;
     }
 
-    /** {@return this} Sets {@link NodeStatus.Storage#durablePosition}; 0 unless called. */
+    /**
+     * Sets {@link NodeStatus.Storage#durablePosition}. The default is 0.
+     *
+     * @return this builder
+     */
     public NodeStatusBuilder durablePosition(long durablePosition) {
         this.durablePosition = durablePosition;
         return this;
     }
 
-    /** {@return this} Sets {@link NodeStatus.Storage#disk}; plenty unless called. */
+    /**
+     * Sets {@link NodeStatus.Storage#disk}. The default is {@link DiskSpace#PLENTY}.
+     *
+     * @return this builder
+     */
     public NodeStatusBuilder disk(DiskSpace disk) {
         this.disk = Objects.requireNonNull(disk, "disk");
         return this;
     }
 
-    /** {@return this} Sets {@link NodeStatus.Storage#writing}; zero unless called. */
+    /**
+     * Sets {@link NodeStatus.Storage#writing}. The default is zero.
+     *
+     * @return this builder
+     */
     public NodeStatusBuilder writing(Duration writing) {
         this.writing = Objects.requireNonNull(writing, "writing");
         return this;
     }
 
-    /** {@return this} Sets {@link NodeStatus.Storage#readsPastCache}; true unless called. */
+    /**
+     * Sets {@link NodeStatus.Storage#readsPastCache}. The default is true.
+     *
+     * @return this builder
+     */
     public NodeStatusBuilder readsPastCache(boolean readsPastCache) {
         this.readsPastCache = readsPastCache;
         return this;
     }
 
-    /** {@return this} Sets {@link NodeStatus.Load#pendingCalls}; 0 unless called. */
+    /**
+     * Sets {@link NodeStatus.Load#pendingCalls}. The default is 0.
+     *
+     * @return this builder
+     */
     public NodeStatusBuilder pendingCalls(int pendingCalls) {
         this.pendingCalls = pendingCalls;
         return this;
     }
 
-    /** {@return this} Sets {@link NodeStatus.Load#pendingCallsMax}; the default of {@link Limits} unless called. */
+    /**
+     * Sets {@link NodeStatus.Load#pendingCallsMax}. The default is taken from {@link Limits#defaults}.
+     *
+     * @return this builder
+     */
     public NodeStatusBuilder pendingCallsMax(int pendingCallsMax) {
         this.pendingCallsMax = pendingCallsMax;
         return this;
     }
 
-    /** {@return this} Sets {@link NodeStatus.Load#pendingBytes}; 0 unless called. */
+    /**
+     * Sets {@link NodeStatus.Load#pendingBytes}. The default is 0.
+     *
+     * @return this builder
+     */
     public NodeStatusBuilder pendingBytes(long pendingBytes) {
         this.pendingBytes = pendingBytes;
         return this;
     }
 
-    /** {@return this} Sets {@link NodeStatus.Load#memoryBytes}; 0 unless called. */
+    /**
+     * Sets {@link NodeStatus.Load#memoryBytes}. The default is 0.
+     *
+     * @return this builder
+     */
     public NodeStatusBuilder memoryBytes(long memoryBytes) {
         this.memoryBytes = memoryBytes;
         return this;
     }
 
-    /** {@return this} Sets {@link NodeStatus.Load#memoryBytesMax}; the default of {@link Limits} unless called. */
+    /**
+     * Sets {@link NodeStatus.Load#memoryBytesMax}. The default is taken from {@link Limits#defaults}.
+     *
+     * @return this builder
+     */
     public NodeStatusBuilder memoryBytesMax(long memoryBytesMax) {
         this.memoryBytesMax = memoryBytesMax;
         return this;
     }
 
-    /** {@return this} Sets {@link NodeStatus.Load#sessions}; 0 unless called. */
+    /**
+     * Sets {@link NodeStatus.Load#sessions}. The default is 0.
+     *
+     * @return this builder
+     */
     public NodeStatusBuilder sessions(int sessions) {
         this.sessions = sessions;
         return this;
     }
 
-    /** {@return this} Sets {@link NodeStatus.Load#framesDropped}; 0 unless called. */
+    /**
+     * Sets {@link NodeStatus.Load#framesDropped}. The default is 0.
+     *
+     * @return this builder
+     */
     public NodeStatusBuilder framesDropped(long framesDropped) {
         this.framesDropped = framesDropped;
         return this;
     }
 
-    /** {@return this} Sets {@link NodeStatus.Peers#connected}; none unless called. */
+    /**
+     * Sets {@link NodeStatus.Peers#connected}. The default is empty.
+     *
+     * @return this builder
+     */
     public NodeStatusBuilder connected(List<Integer> connected) {
         this.connected = List.copyOf(connected);
         return this;
@@ -260,9 +388,9 @@ public final class NodeStatusBuilder {
     /**
      * Sets {@link NodeStatus.Members#members}.
      *
-     * @param members the ids, ascending
-     * @param settled as {@link NodeStatus.Members#isSettled}
-     * @return this
+     * @param members the ids of the members, in ascending order
+     * @param settled the value of {@link NodeStatus.Members#isSettled}
+     * @return this builder
      */
     public NodeStatusBuilder members(List<Integer> members, boolean settled) {
         this.members = List.copyOf(members);
@@ -270,56 +398,88 @@ public final class NodeStatusBuilder {
         return this;
     }
 
-    /** {@return this} Sets {@link NodeStatus.Members#awaitedFounders}; none unless called. */
+    /**
+     * Sets {@link NodeStatus.Members#awaitedFounders}. The default is empty.
+     *
+     * @return this builder
+     */
     public NodeStatusBuilder awaitedFounders(List<Integer> awaitedFounders) {
         this.awaitedFounders = List.copyOf(awaitedFounders);
         return this;
     }
 
-    /** {@return this} Sets {@link NodeStatus.Members#version}; 0 unless called. */
+    /**
+     * Sets {@link NodeStatus.Members#version}. The default is 0.
+     *
+     * @return this builder
+     */
     public NodeStatusBuilder version(int version) {
         this.version = version;
         return this;
     }
 
-    /** {@return this} Sets {@link NodeStatus.Members#ownVersion}; 0 unless called. */
+    /**
+     * Sets {@link NodeStatus.Members#ownVersion}. The default is 0.
+     *
+     * @return this builder
+     */
     public NodeStatusBuilder ownVersion(int ownVersion) {
         this.ownVersion = ownVersion;
         return this;
     }
 
-    /** {@return this} Sets {@link NodeStatus.Members#valueBytes}; 0 unless called. */
+    /**
+     * Sets {@link NodeStatus.Members#valueBytes}. The default is 0.
+     *
+     * @return this builder
+     */
     public NodeStatusBuilder valueBytes(int valueBytes) {
         this.valueBytes = valueBytes;
         return this;
     }
 
-    /** {@return this} Sets {@link NodeStatus.Members#origin}; empty unless called. */
+    /**
+     * Sets {@link NodeStatus.Members#origin}. The default is empty.
+     *
+     * @return this builder
+     */
     public NodeStatusBuilder origin(String origin) {
         this.origin = Objects.requireNonNull(origin, "origin");
         return this;
     }
 
-    /** {@return this} Sets {@link NodeStatus.Members#zones}; none unless called. */
+    /**
+     * Sets {@link NodeStatus.Members#zones}. The default is empty.
+     *
+     * @return this builder
+     */
     public NodeStatusBuilder zones(Map<Integer, String> zones) {
         this.zones = Collections.unmodifiableMap(new TreeMap<>(zones));
         return this;
     }
 
-    /** {@return this} Sets {@link NodeStatus.Members#phase1} and {@link NodeStatus.Members#phase2}; 0 unless called. */
+    /**
+     * Sets {@link NodeStatus.Members#phase1} and {@link NodeStatus.Members#phase2}. Both default to 0.
+     *
+     * @return this builder
+     */
     public NodeStatusBuilder quorums(int phase1, int phase2) {
         this.phase1 = phase1;
         this.phase2 = phase2;
         return this;
     }
 
-    /** {@return this} Sets {@link NodeStatus#security}; no certificates and no keys unless called. */
+    /**
+     * Sets {@link NodeStatus#security}. The default is {@link SecurityStatus#NONE}.
+     *
+     * @return this builder
+     */
     public NodeStatusBuilder security(SecurityStatus security) {
         this.security = Objects.requireNonNull(security, "security");
         return this;
     }
 
-    /** {@return the status} */
+    /** {@return a status with the values of this builder} */
     public NodeStatus build() {
         return new NodeStatus(this);
     }

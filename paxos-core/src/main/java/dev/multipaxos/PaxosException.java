@@ -90,8 +90,8 @@ public abstract sealed class PaxosException extends RuntimeException {
 
     /**
      * The deadline passed after the command was submitted to the log. The command may have been applied, may be applied
-     * later, or may never be. A read that shows its effect proves that it was applied, but a read that does not proves
-     * nothing. Make commands idempotent and retry them.
+     * later, or may never be. A read that shows its effect proves that it was applied, but any other read is
+     * inconclusive. Make commands idempotent and retry them.
      *
      * <p>This exception is also used when the command was applied but its result cannot be returned. The message then
      * states this and gives the reason.

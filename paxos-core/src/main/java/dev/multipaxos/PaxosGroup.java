@@ -161,7 +161,10 @@ public final class PaxosGroup<S extends StateMachine<C, R>, C, R> {
         return host.move(name, from, to).thenAccept(id -> {});
     }
 
-    /** {@return the group's status on this host, or empty if the group is not here, or not yet} Never blocks. */
+    /**
+     * {@return the group's status on this host, or empty if this host does not have the group yet or at all} This
+     * method never blocks.
+     */
     public Optional<GroupStatus> status() {
         return Optional.ofNullable(host.find(type, name)).map(HostedGroup::status);
     }

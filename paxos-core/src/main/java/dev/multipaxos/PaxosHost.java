@@ -111,7 +111,7 @@ public final class PaxosHost implements AutoCloseable {
     private void check(GroupType<?, ?, ?> type) {
         if (!types.contains(Objects.requireNonNull(type, "type"))) {
             throw new IllegalArgumentException(
-                    "this " + type + " is none of the objects that the host was given with types(…): " + types);
+                    "this " + type + " is not one of the GroupType instances that were passed to types(…): " + types);
         }
     }
 
@@ -184,14 +184,15 @@ public final class PaxosHost implements AutoCloseable {
     }
 
     /**
-     * Rewrites the files of this host that are in clear text or under an old key, so that the old keys can be removed.
-     * It reloads the keys, takes snapshots, deletes the old part of the journal regardless of {@link Retention}, and
-     * copies the snapshots that remain. Commands continue meanwhile. {@code docs/guide/encryption.md} has the procedure.
+     * Rewrites the files of this host that are in clear text or encrypted with an old key, so that the old keys can be
+     * removed. The host reloads the keys, takes snapshots, deletes the old part of the journal regardless of {@link
+     * Retention}, and re-encrypts the remaining snapshots. It keeps serving commands meanwhile. {@code
+     * docs/guide/encryption.md} describes the procedure.
      *
-     * @param deadline how long the caller waits; at most a day counts
-     * @return the status of the storage once no such file is left. It fails with {@link PaxosException.Unavailable} if the
-     *     current key is not supplied or files remain at the deadline, with {@link PaxosException.SnapshotFailed}, or with {@link
-     *     PaxosException.NodeStopped}. It is safe to call it again
+     * @param deadline the timeout, which is capped at one day
+     * @return the status of the storage once no such file is left. The future fails with {@link
+     *     PaxosException.Unavailable} if the current key is not supplied or such files remain at the deadline, with
+     *     {@link PaxosException.SnapshotFailed}, or with {@link PaxosException.NodeStopped}. The call is safe to retry
      * @throws IllegalArgumentException if the deadline is not positive
      */
     public CompletableFuture<EncryptionStatus> finishKeyRotation(Duration deadline) {
@@ -199,11 +200,11 @@ public final class PaxosHost implements AutoCloseable {
     }
 
     /**
-     * Registers a meter for all groups of a type on this host, like {@link PaxosNode#addMeter}. Several threads call it
-     * concurrently. It receives no fsync events, because these belong to no single type.
+     * Registers a meter for all groups of a type on this host, like {@link PaxosNode#addMeter}. Several threads call
+     * the meter concurrently. It receives no fsync events, because all types share the journal.
      *
      * @param type one of this host's types
-     * @param meter must not block
+     * @param meter the meter, which must not block
      */
     public void addMeter(GroupType<?, ?, ?> type, NodeMeter meter) {
         check(type);
@@ -466,24 +467,24 @@ public final class PaxosHost implements AutoCloseable {
             }
             if ((membership != null && (!membership.zones().isEmpty() || membership.phase1() != 0))
                     || (joining != null && !joining.zone().isEmpty())) {
-                problems.add(
-                        "hosts decide by majorities, and place groups without regard to zones: leave zones and quorums out");
+                problems.add("hosts use majority quorums and ignore zones when placing groups: remove the zones"
+                        + " and custom quorums");
             }
             if (types.isEmpty()) {
-                problems.add("types(…) is missing: name at least one GroupType");
+                problems.add("types(…) is missing: specify at least one GroupType");
             } else if (types.stream().map(GroupType::name).distinct().count() < types.size()) {
-                problems.add("each type needs a name of its own: " + types);
+                problems.add("each type needs a unique name: " + types);
             }
             if (storage != null && !storage.trimsGroups()) {
                 problems.add(
-                        storage + " cannot keep many groups: it would have to implement DurableStorage.trimGroups");
+                        storage + " does not support multiple groups: it must implement DurableStorage.trimGroups");
             }
             if (!timing.lease().isZero()) {
-                problems.add("Timing.lease must be zero for a host, whose groups send no heartbeats while they rest");
+                problems.add("Timing.lease must be zero for a host, because quiescent groups send no heartbeats");
             }
             if (retention.snapshotEveryBytes() == 0) {
-                problems.add(
-                        "Retention.snapshotEveryBytes must not be 0 for a host, whose journal would grow for ever");
+                problems.add("Retention.snapshotEveryBytes must not be 0 for a host, because its journal would"
+                        + " grow without bound");
             }
             if (version < 0) {
                 problems.add("version " + version + " must not be negative");

@@ -231,14 +231,15 @@ public final class PaxosNode<C, R> implements AutoCloseable {
     }
 
     /**
-     * Rewrites the files of this node that are in clear text or under an old key, so that the old keys can be removed.
-     * It reloads the keys, takes a snapshot, deletes the old part of the journal regardless of {@link Retention}, and
-     * copies the snapshots that remain. Commands continue meanwhile. {@code docs/guide/encryption.md} has the procedure.
+     * Rewrites the files of this node that are in clear text or encrypted with an old key, so that the old keys can be
+     * removed. The node reloads the keys, takes a snapshot, deletes the old part of the journal regardless of {@link
+     * Retention}, and re-encrypts the remaining snapshots. It keeps serving commands meanwhile. {@code
+     * docs/guide/encryption.md} describes the procedure.
      *
-     * @param deadline how long the caller waits; at most a day counts
-     * @return the status of the storage once no such file is left. It fails with {@link PaxosException.Unavailable} if the
-     *     current key is not supplied or files remain at the deadline, with {@link PaxosException.SnapshotFailed}, or with {@link
-     *     PaxosException.NodeStopped}. It is safe to call it again
+     * @param deadline the timeout, which is capped at one day
+     * @return the status of the storage once no such file is left. The future fails with {@link
+     *     PaxosException.Unavailable} if the current key is not supplied or such files remain at the deadline, with
+     *     {@link PaxosException.SnapshotFailed}, or with {@link PaxosException.NodeStopped}. The call is safe to retry
      * @throws IllegalArgumentException if the deadline is not positive
      */
     public CompletableFuture<EncryptionStatus> finishKeyRotation(Duration deadline) {
@@ -246,10 +247,12 @@ public final class PaxosNode<C, R> implements AutoCloseable {
     }
 
     /**
-     * Finds out whether one more member can be stopped, by asking every member for its status. It needs no leader.
+     * Checks whether one more member can be stopped safely, by requesting the status of every member. The check needs
+     * no leader.
      *
-     * @param deadline how long each member has to respond before it counts as unavailable
-     * @return the result, completed on a thread for callbacks; or {@link PaxosException.NodeStopped}
+     * @param deadline the time that each member has to respond before it counts as unavailable
+     * @return a future that completes with the result on a callback thread, or fails with {@link
+     *     PaxosException.NodeStopped}
      * @throws IllegalArgumentException if the deadline is not positive
      */
     public CompletableFuture<StopSafety> checkStopSafety(Duration deadline) {
@@ -297,7 +300,7 @@ public final class PaxosNode<C, R> implements AutoCloseable {
     /**
      * Registers a meter that receives this node's operation counts and latencies. A node can have several meters.
      *
-     * @param meter must not block
+     * @param meter the meter, which must not block
      */
     public void addMeter(NodeMeter meter) {
         runtime.add(Objects.requireNonNull(meter, "meter"));
@@ -507,9 +510,9 @@ public final class PaxosNode<C, R> implements AutoCloseable {
 
         /**
          * Sets this member's priority for leadership. The default is 0. The member with the highest priority becomes
-         * the leader once it has been connected, up to date and with free disk space for eight election timeouts
-         * ({@link Timing#election}). Until then, and whenever it is unavailable, another member leads. The transfer
-         * fails no call.
+         * the leader once it has been connected, has been up to date and has had free disk space for eight election
+         * timeouts ({@link Timing#election}). Until then, and whenever it is unavailable, another member leads. No
+         * request fails because of the leadership transfer.
          *
          * @param priority any number; for example, a higher one for a member that is close to most clients
          * @return this builder
@@ -534,13 +537,14 @@ public final class PaxosNode<C, R> implements AutoCloseable {
         }
 
         /**
-         * Clears the marker that keeps a refused data directory from starting. The default is false.
+         * Clears the fencing marker that prevents a node from starting on a refused data directory. The default is
+         * false.
          *
-         * <p>A directory that peers have refused as an old copy records that, because it could lose acknowledged
-         * commands. If those peers belonged to a copy of the whole cluster, the directory is valid: stop the copy, and
-         * start this node once with true. If a real member refuses the directory, the node stops again. The same
-         * applies to a directory that was refused because its state diverged, if you know that its state is the correct
-         * one.
+         * <p>When peers refuse a directory as stale, the node writes this marker, because using the directory could
+         * lose acknowledged commands. If those peers belonged to a copy of the whole cluster, the directory is valid:
+         * stop the copy, and start this node once with true. If a real member refuses the directory, the node stops
+         * again. The same applies to a directory that was refused because its state diverged, if you know that its
+         * state is the correct one.
          *
          * @param forgetRefusal whether to clear the marker
          * @return this builder
@@ -616,7 +620,7 @@ public final class PaxosNode<C, R> implements AutoCloseable {
                             timing,
                             limits,
                             retention,
-                            // a witness supports every version
+                            // A witness supports every application version.
                             stateMachine instanceof NoState ? Integer.MAX_VALUE : version,
                             forcesOnLoop,
                             forgetRefusal,
@@ -633,13 +637,15 @@ public final class PaxosNode<C, R> implements AutoCloseable {
         private List<String> problems(Introduction self) {
             List<String> problems = self.problems(storage, transport);
             if (stateMachine instanceof NoState && self.founders().members().size() == 1) {
-                problems.add("a witness cannot found a cluster alone: at least one member must have a state machine");
+                problems.add("a witness cannot bootstrap a cluster alone: at least one member must have a state"
+                        + " machine");
             }
             if (group <= 0) {
                 problems.add("group " + group + " must be positive");
             }
             if (stateMachine instanceof NoState && priority != 0) {
-                problems.add("priority " + priority + " has no meaning for a witness, which never leads: leave it out");
+                problems.add(
+                        "priority " + priority + " has no effect on a witness, which never leads: remove the setting");
             }
             if (version < 0) {
                 problems.add("version " + version + " must not be negative");

@@ -17,7 +17,7 @@ final class SecurityDiagnosis {
 
     /**
      * A short-lived certificate is reported in the last fifth of its validity period. Automatic renewal usually happens
-     * after a half or two thirds of it, so the warning means that the renewal has failed.
+     * after half or two thirds of that period, so the warning means that the renewal has failed.
      */
     private static final int NOTICE_FRACTION = 5;
 

@@ -14,7 +14,8 @@ import org.jspecify.annotations.Nullable;
  *
  * @param tls the certificates of the transport
  * @param encryption the keys of the storage
- * @param checkedAt the time on the member's clock with which the certificates are compared; 1970 if there are none
+ * @param checkedAt the time, on the member's clock, at which the certificates were checked; the epoch if there are no
+ *     certificates
  */
 public record SecurityStatus(CertificateStatus tls, EncryptionStatus encryption, Instant checkedAt) {
 
@@ -22,14 +23,16 @@ public record SecurityStatus(CertificateStatus tls, EncryptionStatus encryption,
     public static final SecurityStatus NONE =
             new SecurityStatus(CertificateStatus.NONE, EncryptionStatus.NONE, Instant.EPOCH);
 
-    /** Drops the time if there are no certificates, so that equal states have equal statuses. */
+    /**
+     * Resets the time to the epoch if there are no certificates, so that statuses do not differ only in an unused time.
+     */
     public SecurityStatus {
         Objects.requireNonNull(encryption, "encryption");
         Objects.requireNonNull(checkedAt, "checkedAt");
         checkedAt = tls.certificates().isEmpty() ? Instant.EPOCH : checkedAt;
     }
 
-    /** {@return when the first of the certificates expires; null if there are none} */
+    /** {@return the earliest expiry time of the certificates; null if there are no certificates} */
     public @Nullable Instant certificateExpiry() {
         return tls.certificates().stream()
                 .map(certificate -> Instant.ofEpochMilli(certificate.notAfterMillis()))
@@ -42,7 +45,7 @@ public record SecurityStatus(CertificateStatus tls, EncryptionStatus encryption,
         return SecurityDiagnosis.of(this);
     }
 
-    /** {@return one line for people; the wording may change} */
+    /** {@return the status as one human-readable line, whose wording may change} */
     @Override
     public String toString() {
         Instant expiry = certificateExpiry();

@@ -73,7 +73,7 @@ public interface StateMachine<C, R> {
      */
     default R query(C query) {
         throw new UnsupportedOperationException(
-                getClass().getName() + " answers no queries of clients: it does not implement query");
+                getClass().getName() + " does not support client queries: it does not implement query");
     }
 
     /**

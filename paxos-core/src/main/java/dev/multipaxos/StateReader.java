@@ -28,7 +28,7 @@ public final class StateReader<S> {
         this.node = node;
         this.outermost = outermost;
         this.type = type;
-        state(); // fails fast if the type is wrong
+        state(); // This call fails fast if the type is wrong.
     }
 
     /**
@@ -135,11 +135,11 @@ public final class StateReader<S> {
             if (type.isInstance(machine)) {
                 return type.cast(machine);
             }
-            found.append(found.isEmpty() ? "" : " around a ")
+            found.append(found.isEmpty() ? "" : " wrapping a ")
                     .append(machine.getClass().getName());
         }
         throw new IllegalArgumentException(
-                "the state machine of this node is a " + found + ", and no " + type.getName());
+                "the state machine of this node is a " + found + ", not a " + type.getName());
     }
 
     private static @Nullable StateMachine<?, ?> behind(StateMachine<?, ?> machine) {

@@ -8,16 +8,16 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
- * Whether one more member can be stopped and restarted while the cluster keeps serving.
+ * The result of checking whether one more member can be stopped and restarted while the cluster keeps serving.
  *
  * <p>Stopping a member is safe if the remaining available members can both elect a leader and choose values under the
- * current quorum system, one of them has a state machine, no membership change is in progress, and nothing is known
- * that would keep the member from coming back. A member is available if it responds, is {@linkplain NodeHealth#isReady
+ * current quorum system, one of them has a state machine, no membership change is in progress, and no known problem
+ * would prevent the member from restarting. A member is available if it responds, is {@linkplain NodeHealth#isReady
  * ready}, and does not lag behind the others.
  *
- * <p>The result describes one moment and reserves nothing. Two operators who both see "safe" can stop two members.
+ * <p>The result describes one moment and is not a lock. Two operators can both see "safe" and stop two members.
  *
- * @param members the ids of the current members, ascending; empty if no member responded
+ * @param members the ids of the current members, in ascending order; empty if no member responded
  * @param unavailable the members that do not count towards a quorum, each with the reason
  * @param unsafe the members that must not be stopped, each with the reason
  */
@@ -41,22 +41,22 @@ public record StopSafety(List<Integer> members, Map<Integer, String> unavailable
         return StopSafetyRule.evaluate(statuses);
     }
 
-    /** {@return whether any one member may be stopped, whichever it is} */
+    /** {@return whether any single member may be stopped} */
     public boolean isSafe() {
         return !members.isEmpty() && unsafe.isEmpty();
     }
 
     /**
-     * Tells whether one particular member may be stopped.
+     * Checks whether a particular member may be stopped.
      *
-     * @param member its id
-     * @return whether that is safe; false if the id is not a member's
+     * @param member the member's id
+     * @return whether stopping the member is safe; false if no member has this id
      */
     public boolean isSafeToStop(int member) {
         return members.contains(member) && !unsafe.containsKey(member);
     }
 
-    /** {@return the result and its reasons in one line for people; the wording may change} */
+    /** {@return the result and its reasons as one human-readable line, whose wording may change} */
     @Override
     public String toString() {
         if (members.isEmpty()) {

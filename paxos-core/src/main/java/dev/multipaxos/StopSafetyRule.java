@@ -92,7 +92,10 @@ final class StopSafetyRule {
         return whyNoRestart(member);
     }
 
-    /** Members of an earlier library version do not report their quorums, so any member with the same list may. */
+    /**
+     * Members that run an earlier library version do not report their quorum sizes, so the sizes are taken from the
+     * most up-to-date member that reports them for the same member list.
+     */
     private @Nullable Configuration configuration() {
         return responses.values().stream()
                 .filter(status -> status.membership().phase1() > 0
@@ -111,7 +114,7 @@ final class StopSafetyRule {
         return new Configuration(new Quorums(count, membership.phase1(), membership.phase2()), voters);
     }
 
-    /** Both phases count, because stopping the leader, or losing it meanwhile, requires an election. */
+    /** Checks the quorums of both phases, because stopping the leader, or losing it meanwhile, requires an election. */
     private static boolean isQuorum(Configuration configuration, List<NodeStatus> voters) {
         long votes = 0;
         for (NodeStatus voter : voters) {
@@ -128,7 +131,10 @@ final class StopSafetyRule {
                 .toList();
     }
 
-    /** A restarted member needs its own keys and certificate files, and valid certificates at the other members. */
+    /**
+     * A member can only restart if it has its keys and certificate files, and the other members have valid
+     * certificates.
+     */
     private @Nullable String whyNoRestart(int member) {
         for (NodeStatus status : responses.values()) {
             for (Problem problem : status.security().problems()) {

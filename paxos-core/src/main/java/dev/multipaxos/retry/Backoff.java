@@ -8,7 +8,7 @@ public final class Backoff {
     private Backoff() {}
 
     /**
-     * Doubles a delay once for each failure, up to a maximum. No arguments make it overflow.
+     * Doubles a delay once for each failure, up to a maximum. The calculation cannot overflow.
      *
      * @param first the delay before any doubling; positive
      * @param max the longest delay
@@ -20,7 +20,7 @@ public final class Backoff {
         return doublings >= Long.numberOfLeadingZeros(first) ? max : Math.min(max, first << doublings);
     }
 
-    /** {@return a random delay from half of the given one up to all of it, so that clients do not retry together} */
+    /** {@return a random delay between 50% and 100% of the given delay, so that clients do not retry simultaneously} */
     public static long jitter(long delay) {
         return delay - ThreadLocalRandom.current().nextLong(delay / 2 + 1);
     }

@@ -1,42 +1,45 @@
 package dev.multipaxos.spi;
 
 /**
- * Says what clients may do that are let in. The members themselves may do everything, and so may the application inside
- * them.
+ * Decides which actions an admitted client may perform. The members, and the application code that runs inside them,
+ * may perform every action.
  *
- * <p>All members should have the same one: a command and a change of the members are judged by the leader, a query by
- * the member that answers it.
+ * <p>All members should use the same rules, because the leader authorizes commands and membership changes, whereas a
+ * query is authorized by the member that serves it.
  *
- * <p><b>Threads.</b> Asked for each frame of a client, by threads of the node that execute and check commands, several
- * at a time. It answers at once, from memory. What it throws refuses the client.
+ * <p><b>Threads.</b> The authorizer is called for each frame from a client, concurrently, by the node's threads that
+ * apply and validate commands. It must return immediately and use only data in memory. If it throws, the client's
+ * request is denied.
  */
 @FunctionalInterface
 public interface Authorizer {
 
-    /** What a client wants to do. */
+    /** An action that a client requests. */
     enum Action {
-        /** Put commands into the log. */
+        /** Propose commands. */
         PROPOSE,
-        /** Ask the state machine. */
+        /** Query the state machine. */
         READ,
         /**
-         * Add, remove and replace members. Who they are is told to every client, as it needs that to find the leader.
+         * Add, remove and replace members. Every client may read the member list, because it needs the list to find the
+         * leader.
          */
         CHANGE_MEMBERS,
         /**
-         * Do what operators do: see a member's status, have another member lead, take snapshots, and copy the whole
-         * state and the log away. A caller with the certificate of a member may always see the status.
+         * Perform administrative operations: read a member's status, transfer leadership, take snapshots, and download
+         * the entire state and the log. A caller with a member's certificate may always read the status.
          */
         OPERATE
     }
 
     /**
-     * Judges a client.
+     * Checks whether a client may perform an action.
      *
-     * @param client what its certificate calls it; {@code node/ID} if it has that of a member, which no client can be
-     *     called; empty if it has shown none, or if the transport knows no names
-     * @param action what it wants to do
-     * @return whether it may
+     * @param client the name in the client's certificate. It is {@code node/ID} for a member's certificate, and no
+     *     client certificate can have such a name. It is empty if the client presented no certificate, or if the
+     *     transport does not identify clients
+     * @param action the requested action
+     * @return whether the action is permitted
      */
     boolean permits(String client, Action action);
 }

@@ -7,8 +7,8 @@ import java.util.Objects;
  * The certificates that a transport needs for new connections, as {@link Transport#certificateStatus} reports them.
  *
  * @param certificates the transport's own certificate, its intermediates, and the trusted authority that issued them
- * @param problem why the certificate files cannot be loaded now, naming the file; empty if they can. The transport
- *     keeps using what it loaded earlier, but a restart would fail
+ * @param problem the reason why the certificate files currently cannot be loaded, with the file name; empty if they
+ *     can. The transport keeps using the certificates that it loaded earlier, but a restart would fail
  */
 public record CertificateStatus(List<Certificate> certificates, String problem) {
 
@@ -19,8 +19,8 @@ public record CertificateStatus(List<Certificate> certificates, String problem) 
      * The validity period of one certificate.
      *
      * @param name identifies the certificate in messages, such as {@code CN=node-1 in /etc/orders/node-1.pem}
-     * @param notBeforeMillis when it becomes valid, in milliseconds since 1970
-     * @param notAfterMillis when it expires, in milliseconds since 1970
+     * @param notBeforeMillis the start of the validity period, in milliseconds since the epoch
+     * @param notAfterMillis the end of the validity period, in milliseconds since the epoch
      */
     public record Certificate(String name, long notBeforeMillis, long notAfterMillis) {
         /** Rejects a null name. */

@@ -95,11 +95,13 @@ public interface DurableStorage extends AutoCloseable {
     }
 
     /**
-     * Returns the bootstrap configuration that must be passed to {@link #open}. It is called before {@code open},
-     * possibly while another process uses the storage. It modifies nothing, but may create the storage's directory.
+     * Returns the bootstrap configuration (the "founding record") that must be passed to {@link #open}. The method is
+     * called before {@code open}, possibly while another process uses the storage. It modifies no data, but may create
+     * the storage's directory.
      *
-     * @return the founding record; empty if the storage is empty. The default is null, which means that the storage
-     *     cannot report it; a mistake in the bootstrap configuration can then be corrected only on empty storages
+     * @return the bootstrap configuration; empty if the storage is empty. The default is null, which means that the
+     *     storage cannot report it; a mistake in the bootstrap configuration can then be corrected only on empty
+     *     storages
      * @throws StorageException if the record cannot be read
      */
     default @Nullable Bytes foundingRecord() throws StorageException {
@@ -142,24 +144,27 @@ public interface DurableStorage extends AutoCloseable {
     void replay(RecordVisitor visitor) throws StorageException;
 
     /**
-     * Replaces the founding record, with effect from the next {@link #open}. The storage id and the records remain. The
-     * method is called only if {@link #foundingRecord} is supported, after {@link #replay}, and never once the storage
-     * has voted.
+     * Replaces the bootstrap configuration, with effect from the next {@link #open}. The storage id and the records
+     * remain. The method is called only if {@link #foundingRecord} is supported, after {@link #replay}, and never once
+     * the node has voted with this storage.
      *
      * @param foundingRecord the corrected bootstrap configuration
-     * @throws StorageException if the record could not be made durable; a crash leaves either the old or the new one
+     * @throws StorageException if the configuration could not be made durable; a crash leaves either the old or the new
+     *     one
      */
     default void foundAnew(Bytes foundingRecord) throws StorageException {
-        throw new UnsupportedOperationException("a storage that tells its founding record takes another one, too");
+        throw new UnsupportedOperationException(
+                "a storage that implements foundingRecord must also implement foundAnew");
     }
 
     /**
      * Stores the requirements that a node must meet to open this storage, replacing the previous ones. The node reads
-     * them before any record. Versions of the storage that cannot store them must refuse to open it afterwards. The
-     * method is called rarely, under the same rules as {@link #append}. The default implementation stores nothing, so a
-     * node notices records that it cannot read only when it reaches them.
+     * them before any record. Afterwards, versions of the storage implementation that do not support requirements must
+     * refuse to open the storage. The method is called rarely, under the same rules as {@link #append}. The default
+     * implementation does not store the requirements, so a node detects records that it cannot read only when it
+     * reaches them.
      *
-     * @param few a few opaque bytes
+     * @param few the encoded requirements, a few opaque bytes
      * @throws StorageException if they could not be made durable; the storage has then failed, and a crash leaves
      *     either the old or the new bytes
      */
@@ -176,9 +181,9 @@ public interface DurableStorage extends AutoCloseable {
     }
 
     /**
-     * Returns whether the protocol thread may also write while it is idle, which lowers latency under light load. The
-     * default is false, so that one thread makes all calls of {@link #append}, {@link #sync}, {@link #idle} and {@link
-     * #trim}.
+     * Returns whether the write methods are callable from two threads. If so, the protocol thread may also write while
+     * it is idle, which lowers latency under light load. The default is false, so that one thread makes all calls of
+     * {@link #append}, {@link #sync}, {@link #idle} and {@link #trim}.
      *
      * @return whether two threads may call these methods, never concurrently
      */
@@ -328,49 +333,50 @@ public interface DurableStorage extends AutoCloseable {
     }
 
     /**
-     * {@return whether {@link #replay} read the end of the journal with direct I/O} A cache may still hold data that a
-     * failed write has lost, so the node reports false in its status. This method is cheap, and any thread may call it
-     * after {@link #replay}.
+     * {@return whether {@link #replay} read the end of the journal with direct I/O, bypassing the page cache} The page
+     * cache may still hold data that a failed write did not persist, so the node shows this value in its status. This
+     * method is cheap, and any thread may call it after {@link #replay}.
      */
     default boolean readsPastCache() {
         return true;
     }
 
     /**
-     * Reports which keys the files need, and whether a restart would get them. Any thread may call it, often. It
-     * returns from memory and does not block.
+     * Reports which keys the files need, and whether those keys would be available after a restart. Any thread may call
+     * this method, and may do so frequently. It uses only data in memory and does not block.
      *
-     * @return the status; {@link EncryptionStatus#NONE} unless overridden
+     * @return the status; the default is {@link EncryptionStatus#NONE}
      */
     default EncryptionStatus encryption() {
         return EncryptionStatus.NONE;
     }
 
     /**
-     * Reads the keys again, so that {@link #encryption} reflects them when this returns. It may block, and is called
-     * after {@link #replay} by a thread that does nothing else. It does nothing unless overridden.
+     * Reloads the keys, so that {@link #encryption} reflects them when this method returns. The method may block, and
+     * is called after {@link #replay} on a dedicated thread. The default implementation has no effect.
      *
      * @throws StorageException if the key for new files is not supplied; the storage keeps working
      */
     default void reloadKeys() throws StorageException {}
 
     /**
-     * Continues the journal in a new file if the file in use holds data that is not under the current key, so that
-     * {@link #trim} can delete that data. It is called like {@link #append}.
+     * Starts a new journal file if the current file holds data that is not encrypted with the current key, so that
+     * {@link #trim} can delete that data. The method is called under the same rules as {@link #append}.
      *
-     * @return the durable position below which the journal must be trimmed to remove all such data that can be removed;
-     *     0 if there is none, as unless overridden
-     * @throws StorageException if that failed; it is final
+     * @return the durable position up to which the journal must be trimmed to delete all such data that can be deleted;
+     *     0 (the default) if there is no such data
+     * @throws StorageException if that failed; the storage has then failed permanently
      */
     default long rollJournal() throws StorageException {
         return 0;
     }
 
     /**
-     * Replaces each snapshot that is not under the current key with a copy that is, and that has the same id. It may
-     * block, and is called like {@link #reloadKeys}. It does nothing unless overridden.
+     * Replaces each snapshot that is not encrypted with the current key with a re-encrypted copy that has the same id.
+     * The method may block, and is called under the same rules as {@link #reloadKeys}. The default implementation has
+     * no effect.
      *
-     * @throws StorageException if a snapshot could not be copied; the original stays, and the storage keeps working
+     * @throws StorageException if a snapshot could not be copied; the original remains, and the storage keeps working
      */
     default void reencryptSnapshots() throws StorageException {}
 

@@ -4,13 +4,14 @@ import java.util.List;
 import java.util.Objects;
 
 /**
- * How the files of a storage are encrypted, as {@link DurableStorage#encryption} reports it.
+ * The encryption status of a storage's files, as {@link DurableStorage#encryption} reports it.
  *
  * @param currentKey the id of the key for new files; empty if new files are not encrypted
- * @param unencryptedFiles how many files hold data in clear text although there is a current key
- * @param oldKeyFiles how many files need a key other than the current one
- * @param neededKeys the ids of the keys that the existing files need, ascending
- * @param problem why a restart would not get the keys that it needs, naming the key or the key file; empty if it would
+ * @param unencryptedFiles the number of files that hold data in clear text although there is a current key
+ * @param oldKeyFiles the number of files that need a key other than the current one
+ * @param neededKeys the ids of the keys that the existing files need, in ascending order
+ * @param problem the reason why a required key would be unavailable after a restart, with the key's id or the key file;
+ *     empty if all keys are available
  */
 public record EncryptionStatus(
         String currentKey, int unencryptedFiles, int oldKeyFiles, List<String> neededKeys, String problem) {
@@ -25,12 +26,15 @@ public record EncryptionStatus(
         Objects.requireNonNull(problem, "problem");
     }
 
-    /** {@return whether every file uses the current key, or no key if there is none, so that old keys may be removed} */
+    /**
+     * {@return whether old keys may be removed} This is the case when every file uses the current key or, if there is
+     * no current key, when no file is encrypted.
+     */
     public boolean isRotationFinished() {
         return unencryptedFiles == 0 && oldKeyFiles == 0;
     }
 
-    /** {@return one line for people; the wording may change} */
+    /** {@return the status as one human-readable line, whose wording may change} */
     @Override
     public String toString() {
         String written = currentKey.isEmpty() ? "not encrypted" : "encrypted with key '" + currentKey + "'";

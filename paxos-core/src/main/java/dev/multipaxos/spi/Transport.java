@@ -242,8 +242,9 @@ public interface Transport extends AutoCloseable {
      *     an oversized request, or a transport that is not running
      */
     default void ask(String address, Bytes hello, Bytes question, Answer answer) {
-        answer.failed(address + " was not asked: " + getClass().getName()
-                + " cannot ask somebody whose node is not known; it would have to override Transport.ask");
+        answer.failed("cannot send a request to " + address + ": " + getClass().getName()
+                + " does not support requests to an address with an unknown node id; it must override"
+                + " Transport.ask");
     }
 
     /**
@@ -325,9 +326,10 @@ public interface Transport extends AutoCloseable {
 
     /**
      * Reports the certificates that new connections need, so that the node can warn before they expire. Any thread may
-     * call it, often, also before {@link #start} and after {@link #close}. It returns from memory and does not block.
+     * call this method frequently, even before {@link #start} and after {@link #close}. It uses only data in memory and
+     * does not block.
      *
-     * @return the certificates; {@link CertificateStatus#NONE} unless overridden
+     * @return the certificates; the default is {@link CertificateStatus#NONE}
      */
     default CertificateStatus certificateStatus() {
         return CertificateStatus.NONE;

@@ -45,14 +45,14 @@ final class Events implements NodeMeter {
             add("node " + status.node() + " knows no leader", false);
         } else if (status.ballot().node() == leader) {
             add("node " + leader + " leads at ballot " + status.ballot(), true);
-        } else { // another node is already campaigning
+        } else { // Another node is already campaigning.
             add("node " + status.node() + " follows node " + leader, false);
         }
     }
 
     @Override
     public void peerConnected(int peer) {
-        add("node " + node.status().node() + " reaches node " + peer, false);
+        add("node " + node.status().node() + " connected to node " + peer, false);
     }
 
     @Override
@@ -62,12 +62,12 @@ final class Events implements NodeMeter {
 
     @Override
     public void membersChanged(Set<Integer> members, boolean settled) {
-        add("the members are " + new TreeSet<>(members) + (settled ? "" : ", not settled yet"), true);
+        add("the members are " + new TreeSet<>(members) + (settled ? "" : ", change in progress"), true);
     }
 
     @Override
     public void snapshotInstalled(long slot) {
-        add("node " + node.status().node() + " was set to a snapshot of slot " + slot, false);
+        add("node " + node.status().node() + " installed a snapshot of slot " + slot, false);
     }
 
     @Override

@@ -76,7 +76,8 @@ public final class LivePage implements AutoCloseable {
     private PageServer.@Nullable Reply find(String path) {
         return switch (path) {
             case "/" -> new PageServer.Reply(200, "text/html", page);
-            case "/member" -> member == null ? null : json(Json.of(member.look())); // polled by other pages
+            // The pages of other members poll this path.
+            case "/member" -> member == null ? null : json(Json.of(member.look()));
             case "/cluster" -> json(cluster());
             default -> null;
         };

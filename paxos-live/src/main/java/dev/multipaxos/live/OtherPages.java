@@ -13,16 +13,16 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 
-/** Asks the pages of other members what these say of themselves. */
+/** Fetches the status reports of other members from their live pages. */
 final class OtherPages {
     private static final Duration PATIENCE = Duration.ofSeconds(1);
 
     /**
-     * What came of one.
+     * The result of a request to one page.
      *
-     * @param page its address; empty for this page's own node
-     * @param said the member's own words, as JSON; empty if there was no answer
-     * @param problem why there was none
+     * @param page the page's address; empty for this page's own node
+     * @param said the member's report as JSON; empty if the request failed
+     * @param problem the reason why the request failed
      */
     record Said(String page, String said, String problem) {
         Map<String, Object> fields() {
@@ -30,20 +30,21 @@ final class OtherPages {
         }
     }
 
-    /** Those that were asked, all at once. */
+    /** The concurrent requests to all pages. */
     record Asked(List<CompletableFuture<Said>> all) {
-        /** {@return what they said; waits a second at most} */
+        /** {@return the results of the requests} The method waits for at most one second. */
         List<Said> answers() {
             return all.stream().map(CompletableFuture::join).toList();
         }
     }
 
     private final List<Place> pages;
-    private final Map<Place, CompletableFuture<Place>> lookups = new ConcurrentHashMap<>(); // the last of each page
+    // the latest lookup per page
+    private final Map<Place, CompletableFuture<Place>> lookups = new ConcurrentHashMap<>();
     private final HttpClient client = HttpClient.newBuilder()
             .version(HttpClient.Version.HTTP_1_1)
             .connectTimeout(PATIENCE)
-            .build(); // its threads are daemons, and end when nobody holds it any more
+            .build(); // The client's threads are daemons, and end once the client is no longer referenced.
 
     OtherPages(List<Place> pages) {
         this.pages = pages;
@@ -61,15 +62,18 @@ final class OtherPages {
                 .thenCompose(request -> client.sendAsync(request, HttpResponse.BodyHandlers.ofString()))
                 .thenApply(reply -> reply.statusCode() == 200
                         ? new Said(page.toString(), reply.body(), "")
-                        : new Said(page.toString(), "", "it answers with status " + reply.statusCode()))
+                        : new Said(page.toString(), "", "the page responded with status " + reply.statusCode()))
                 .completeOnTimeout(
-                        new Said(page.toString(), "", "no answer within a second"),
+                        new Said(page.toString(), "", "no response within a second"),
                         PATIENCE.toMillis(),
                         TimeUnit.MILLISECONDS)
-                .exceptionally(failure -> new Said(page.toString(), "", "it cannot be reached"));
+                .exceptionally(failure -> new Said(page.toString(), "", "the page is unreachable"));
     }
 
-    /** Replaces a name that the HTTP client refuses by its current address. A slow lookup delays no other page. */
+    /**
+     * Resolves a host name that the HTTP client rejects to its current IP address. A slow lookup does not delay the
+     * requests to other pages.
+     */
     private CompletableFuture<Place> locate(Place page) {
         if (page.fitsUri()) {
             return CompletableFuture.completedFuture(page);

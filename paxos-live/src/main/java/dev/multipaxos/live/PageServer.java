@@ -22,9 +22,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Answers GET, one request for each connection. A browser that is silent or slow holds up nobody: each connection has a
- * thread of its own, and when there are too many, the eldest is closed. The server of the JDK has no bound for such a
- * browser but a setting for the whole process.
+ * A minimal HTTP server that serves one GET request per connection. An idle or slow browser does not block other
+ * browsers: each connection has its own thread, and the oldest connection is closed when there are too many. The JDK's
+ * HTTP server is not used because it can limit such browsers only through a process-wide setting.
  */
 final class PageServer implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(PageServer.class);
@@ -33,7 +33,7 @@ final class PageServer implements AutoCloseable {
     private static final long PAUSE_NANOS = 100_000_000;
     private static final int HEAD_BYTES_MAX = 16 << 10;
 
-    /** What is sent. */
+    /** An HTTP response. */
     record Reply(int status, String type, String body) {
         static Reply text(int status, String text) {
             return new Reply(status, "text/plain", text + "\n");
@@ -44,7 +44,7 @@ final class PageServer implements AutoCloseable {
     private final String host;
     private final boolean anyHost;
     private final Function<String, @Nullable Reply> pages;
-    private final Deque<Socket> connections = new ArrayDeque<>(); // the eldest first; guarded by itself
+    private final Deque<Socket> connections = new ArrayDeque<>(); // oldest first; guarded by itself
     private boolean closed; // guarded by connections
 
     private PageServer(Place place, Function<String, @Nullable Reply> pages) throws IOException {
@@ -55,7 +55,7 @@ final class PageServer implements AutoCloseable {
         try {
             InetSocketAddress address = place.resolve();
             if (address.isUnresolved()) {
-                throw new IOException("the name " + place.host() + " is not known");
+                throw new IOException("the host name " + place.host() + " cannot be resolved");
             }
             listening.bind(address);
         } catch (IOException e) {
@@ -66,11 +66,11 @@ final class PageServer implements AutoCloseable {
     }
 
     /**
-     * Listens.
+     * Starts a server.
      *
-     * @param place where
-     * @param pages finds what is at a path; null if nothing is
-     * @throws UncheckedIOException if it cannot listen there
+     * @param place the listen address
+     * @param pages returns the response for a path, or null if the path does not exist
+     * @throws UncheckedIOException if the server cannot listen on the address
      */
     static PageServer at(Place place, Function<String, @Nullable Reply> pages) {
         try {
@@ -78,7 +78,7 @@ final class PageServer implements AutoCloseable {
         } catch (IOException e) {
             throw new UncheckedIOException(
                     "the live page cannot listen on " + place + ": " + e.getMessage()
-                            + "; give it another port, or 0 for any that is free",
+                            + "; use another port, or 0 for any free port",
                     e);
         }
     }
@@ -115,8 +115,8 @@ final class PageServer implements AutoCloseable {
                 begin("paxos-live-" + port() + "-answer", () -> serve(connection));
             } catch (IOException e) {
                 if (!listening.isClosed()) {
-                    LOG.debug("a browser could not be let in", e);
-                    LockSupport.parkNanos(PAUSE_NANOS); // the process may have too many files open
+                    LOG.debug("failed to accept a browser connection", e);
+                    LockSupport.parkNanos(PAUSE_NANOS); // The process may have too many open files.
                 }
             }
         }
@@ -143,11 +143,11 @@ final class PageServer implements AutoCloseable {
         try (connection) {
             connection.setSoTimeout(SILENCE_MILLIS_MAX);
             String head = head(connection.getInputStream());
-            if (!head.isEmpty()) { // else the browser has changed its mind
+            if (!head.isEmpty()) { // The head is empty if the browser closed the connection without a complete request.
                 send(connection.getOutputStream(), reply(head));
             }
         } catch (IOException e) {
-            LOG.debug("a browser went away", e);
+            LOG.debug("a browser connection was lost", e);
         } finally {
             synchronized (connections) {
                 connections.remove(connection);
@@ -155,7 +155,7 @@ final class PageServer implements AutoCloseable {
         }
     }
 
-    /** Reads up to the empty line; nothing if the other side ends before. */
+    /** Reads the request head up to the empty line. Returns an empty string if the stream ends first. */
     private static String head(InputStream in) throws IOException {
         StringBuilder head = new StringBuilder();
         byte[] some = new byte[2_048];
@@ -176,30 +176,30 @@ final class PageServer implements AutoCloseable {
         List<String> lines = head.lines().toList();
         String[] request = lines.get(0).split(" ", -1);
         if (request.length != 3 || !request[2].startsWith("HTTP/1.")) {
-            return Reply.text(400, "This is no request of HTTP.");
+            return Reply.text(400, "This is not a valid HTTP request.");
         }
         if (!anyHost && !isOwn(lines)) {
             return Reply.text(
                     403,
-                    "This page answers only a browser on its own machine that calls it localhost or 127.0.0.1. To show it to"
-                            + " others, start it with an address of the machine.");
+                    "This page only serves requests from its own machine that address it as localhost or"
+                            + " 127.0.0.1. To allow remote access, start it with a network address of the machine.");
         }
         if (!request[0].equals("GET")) {
-            return Reply.text(405, "This page can only be looked at: GET.");
+            return Reply.text(405, "This page is read-only and supports only GET.");
         }
         String path = request[1].split("\\?", 2)[0];
         try {
             Reply found = pages.apply(path);
-            return found != null ? found : Reply.text(404, "There is nothing here; the page is at /.");
+            return found != null ? found : Reply.text(404, "Not found. The page is at /.");
         } catch (RuntimeException e) {
-            LOG.warn("{} cannot be shown", path, e); // one of this page's own paths, without the client's query
-            return Reply.text(500, "This cannot be shown; the log says why.");
+            LOG.warn("failed to serve {}", path, e); // The path is one of this page's own, without the query.
+            return Reply.text(500, "Internal error. See the log for details.");
         }
     }
 
     /**
-     * Whether the browser names this machine. A page of somebody else that has its name point here could read
-     * everything otherwise: to the browser that would be the same site.
+     * Returns whether the Host header names this machine. This prevents DNS rebinding: a foreign site whose name
+     * resolves to this machine could otherwise read the page, because the browser would treat both as the same origin.
      */
     private static boolean isOwn(List<String> lines) {
         List<String> hosts = new ArrayList<>();
@@ -229,7 +229,7 @@ final class PageServer implements AutoCloseable {
         out.flush();
     }
 
-    /** Ends every connection, at once. */
+    /** Closes all connections immediately. */
     @Override
     public void close() {
         List<Socket> open;
@@ -243,7 +243,7 @@ final class PageServer implements AutoCloseable {
                 connection.close();
             }
         } catch (IOException e) {
-            LOG.debug("a connection was closed already", e);
+            LOG.debug("a connection was already closed", e);
         }
     }
 }

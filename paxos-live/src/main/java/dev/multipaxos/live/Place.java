@@ -9,15 +9,15 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Where a page is, as people write it: {@code 8081}, {@code localhost:8081}, {@code [::1]:8081}.
+ * The address of a page, parsed from text such as {@code 8081}, {@code localhost:8081} or {@code [::1]:8081}.
  *
- * @param host a name or an address, without brackets
- * @param port 0 for any that is free
+ * @param host a host name or an IP address, without brackets
+ * @param port the port, or 0 for any free port
  */
 record Place(String host, int port) {
     private static final Pattern WRITTEN = Pattern.compile("(?:(\\[[0-9a-fA-F:.%]+]|[^:\\[\\]/\\s]+):)?([0-9]{1,5})");
 
-    /** Only this machine reaches it. */
+    /** Matches the names and addresses that are reachable only from this machine. */
     private static final Pattern LOOPBACK =
             Pattern.compile("localhost|.+\\.localhost|127(\\.[0-9]{1,3}){3}|::1|0:0:0:0:0:0:0:1");
 
@@ -32,7 +32,7 @@ record Place(String host, int port) {
                 host.startsWith("[") ? host.substring(1, host.length() - 1) : host, Integer.parseInt(written.group(2)));
     }
 
-    /** Whether a browser that names this host speaks to its own machine, whatever a name server says. */
+    /** Returns whether a browser maps this host to its own machine, regardless of DNS. */
     static boolean isLoopback(String host) {
         return LOOPBACK.matcher(host.toLowerCase(Locale.ROOT)).matches();
     }
@@ -41,7 +41,10 @@ record Place(String host, int port) {
         return isLoopback(host);
     }
 
-    /** Looks the host up, which may block. As in browsers, {@code localhost} and names under it are the loopback. */
+    /**
+     * Resolves the host, which may block. As in browsers, {@code localhost} and its subdomains resolve to the loopback
+     * address.
+     */
     InetSocketAddress resolve() {
         return ("." + host).toLowerCase(Locale.ROOT).endsWith(".localhost")
                 ? new InetSocketAddress(InetAddress.getLoopbackAddress(), port)
@@ -66,7 +69,7 @@ record Place(String host, int port) {
         }
     }
 
-    /** {@return the URI of a path at this place} Requires {@link #fitsUri}. */
+    /** {@return the URI of a path at this address} Requires {@link #fitsUri}. */
     URI uri(String path) {
         return URI.create("http://" + this + path);
     }

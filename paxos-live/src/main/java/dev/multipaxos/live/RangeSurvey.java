@@ -14,8 +14,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Caches the most recent status of the ranges. A query may take as long as the client's timeout, so {@link #look} never
- * waits: it only starts a background refresh, one at a time. No query is sent unless it is called. Thread-safe; all
- * state is guarded by this.
+ * waits: it only starts a background refresh, one at a time. Queries are sent only as a result of that method.
+ * Thread-safe; all state is guarded by this.
  */
 final class RangeSurvey implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(RangeSurvey.class);
@@ -29,7 +29,7 @@ final class RangeSurvey implements AutoCloseable {
     private final CallRates rates = new CallRates();
 
     private List<Map<String, @Nullable Object>> ranges = List.of(); // empty until the first response
-    private long rangesNanos; // when they were requested
+    private long rangesNanos; // when the cached status was requested
     private String problem = ""; // why the last query failed
     private @Nullable Thread asker;
     private long askedNanos;
@@ -70,12 +70,15 @@ final class RangeSurvey implements AutoCloseable {
         try {
             answered(status.get());
         } catch (RuntimeException e) {
-            LOG.debug("the ranges cannot be listed", e);
+            LOG.debug("failed to list the ranges", e);
             failed(e);
         }
     }
 
-    /** Dates the counters to the start of the query, because only unresponsive ranges make a query slow. */
+    /**
+     * Stores a response. The counters are dated to the start of the query, because a query is only slow when it waits
+     * for unresponsive ranges.
+     */
     private synchronized void answered(List<RangeStatus> answer) {
         Map<Integer, Double> perSecond = rates.next(answer, askedNanos);
         ranges = answer.stream()

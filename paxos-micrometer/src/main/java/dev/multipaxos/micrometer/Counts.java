@@ -14,7 +14,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 
-/** What happens at a node between two looks: counted in a registry as it does. */
+/** Records a node's events in the counters and timers of a registry as they occur. */
 final class Counts implements NodeMeter {
 
     private final PaxosNode<?, ?> node;
@@ -40,21 +40,22 @@ final class Counts implements NodeMeter {
         this.series = series;
         this.looks = new Looks(node, series);
         this.failures = new Failures(series, "paxos.calls.failed", Tags.empty());
-        this.propose = series.timer("paxos.propose", "From a command to its answer", Tags.empty());
+        this.propose = series.timer("paxos.propose", "Latency of commands, from proposal to result", Tags.empty());
         for (Consistency each : Consistency.values()) {
-            reads.put(
-                    each,
-                    series.timer("paxos.read", "From a read to its answer", Tags.of("consistency", Series.word(each))));
+            reads.put(each, series.timer("paxos.read", "Latency of reads", Tags.of("consistency", Series.word(each))));
         }
-        this.apply = series.timer("paxos.apply", "To execute the commands of a slot", Tags.empty());
-        this.batchCommands = series.sizes("paxos.batch.commands", null, "Commands in a slot");
-        this.batchBytes = series.sizes("paxos.batch.size", "bytes", "Commands in a slot");
-        this.force = series.timer("paxos.force", "To force the journal to the disk", Tags.empty());
-        this.snapshot = series.timer("paxos.snapshot", "To write a snapshot", Tags.empty());
-        this.snapshotBytes = series.sizes("paxos.snapshot.size", "bytes", "Snapshots that were written");
+        this.apply = series.timer("paxos.apply", "Time to apply the commands of a slot", Tags.empty());
+        this.batchCommands = series.sizes("paxos.batch.commands", null, "Number of commands per slot");
+        this.batchBytes = series.sizes("paxos.batch.size", "bytes", "Total size of the commands per slot");
+        this.force = series.timer("paxos.force", "Latency of journal fsync calls", Tags.empty());
+        this.snapshot = series.timer("paxos.snapshot", "Time to write a snapshot", Tags.empty());
+        this.snapshotBytes = series.sizes("paxos.snapshot.size", "bytes", "Size of the snapshots written");
         this.leaderChanges = series.counter(
-                "paxos.leader.changes", "How often the node followed another leader, or none", Tags.empty());
-        this.disconnects = series.counter("paxos.peer.disconnects", "Connections that were lost", Tags.empty());
+                "paxos.leader.changes",
+                "Number of times that the leader known to the node changed or was lost",
+                Tags.empty());
+        this.disconnects =
+                series.counter("paxos.peer.disconnects", "Number of lost connections to peers", Tags.empty());
         this.transfers = transfers(series, "whole");
         this.brokenTransfers = transfers(series, "broken");
     }
@@ -62,23 +63,24 @@ final class Counts implements NodeMeter {
     private static Counter transfers(Series series, String end) {
         return series.counter(
                 "paxos.snapshot.transfers",
-                "Snapshots that were on their way to or from the node",
+                "Number of snapshot transfers to or from the node; end is whole for success and broken for"
+                        + " failure",
                 Tags.of("end", end));
     }
 
-    /** Begins to count. */
+    /** Starts recording. */
     void begin() {
         node.addMeter(this);
-        looks.lookAtMembers(); // behind that, so that no change is missed
+        looks.lookAtMembers(); // This follows addMeter, so that no membership change is missed.
     }
 
-    /** Counts no more, and takes everything out of the registry. */
+    /** Stops recording, and removes all of the node's meters from the registry. */
     void end() {
         node.removeMeter(this);
         series.end();
     }
 
-    // ---- what the node tells
+    // ---- events from the node
 
     @Override
     public void commandAnswered(long nanos) {

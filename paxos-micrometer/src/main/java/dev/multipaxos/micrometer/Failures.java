@@ -30,7 +30,7 @@ final class Failures {
     }
 
     private static Counter counter(Series series, String name, Tags tags) {
-        return series.counter(name, "Calls that failed or were refused", tags);
+        return series.counter(name, "Number of requests that failed or were rejected", tags);
     }
 
     void count(Throwable cause) {

@@ -8,7 +8,10 @@ import io.micrometer.core.instrument.Tags;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** What can be seen of a host at any time. A status goes through all groups, so one serves for a second. */
+/**
+ * Registers the gauges that read a host's status. Computing the status visits every group, so it is cached for one
+ * second.
+ */
 final class HostLooks {
     private static final long FRESH_NANOS = 1_000_000_000;
 
@@ -16,7 +19,7 @@ final class HostLooks {
     private final Series series;
     private final Clock clock;
 
-    // These are guarded by this.
+    // These fields are guarded by this.
     private @Nullable HostStatus last;
     private long lookedNanos;
 
@@ -28,35 +31,39 @@ final class HostLooks {
 
     void register() {
         gauge("paxos.host.running", null, "1 until the host has stopped or was closed", s -> s.running() ? 1 : 0);
-        gauge("paxos.host.hosts", null, "All hosts", s -> s.hosts().size());
+        gauge(
+                "paxos.host.hosts",
+                null,
+                "Number of hosts in the cluster",
+                s -> s.hosts().size());
         gauge(
                 "paxos.host.peers",
                 null,
-                "Other hosts that are in touch",
+                "Number of other hosts that are reachable",
                 s -> s.inTouch().size());
         gauge(
                 "paxos.host.catalog.leader",
                 null,
-                "Who leads the catalog; 0 if none is known",
+                "Id of the host that leads the catalog; 0 if no leader is known",
                 HostStatus::catalogLeader);
-        gauge("paxos.host.groups", null, "Groups on this host", HostStatus::groups);
-        gauge("paxos.host.groups.leading", null, "Groups that it leads", HostStatus::leading);
-        gauge("paxos.host.groups.resting", null, "Groups that rest", HostStatus::resting);
-        gauge("paxos.host.groups.opening", null, "Groups that do not run yet", HostStatus::opening);
-        gauge("paxos.host.groups.stopped", null, "Groups that have stopped", HostStatus::stopped);
-        gauge("paxos.host.groups.moving", null, "Groups that change their hosts", HostStatus::moving);
-        gauge("paxos.host.groups.leaderless", null, "Groups without a known leader", HostStatus::leaderless);
+        gauge("paxos.host.groups", null, "Number of groups on this host", HostStatus::groups);
+        gauge("paxos.host.groups.leading", null, "Number of groups that this host leads", HostStatus::leading);
+        gauge("paxos.host.groups.resting", null, "Number of quiescent groups", HostStatus::resting);
+        gauge("paxos.host.groups.opening", null, "Number of groups that are not running yet", HostStatus::opening);
+        gauge("paxos.host.groups.stopped", null, "Number of groups that have stopped", HostStatus::stopped);
+        gauge("paxos.host.groups.moving", null, "Number of groups that are moving between hosts", HostStatus::moving);
+        gauge("paxos.host.groups.leaderless", null, "Number of groups without a known leader", HostStatus::leaderless);
         gauge(
                 "paxos.host.groups.hanging",
                 null,
-                "Groups that have held a thread for a second or more",
+                "Number of stalled groups, which have occupied a thread for a second or more",
                 s -> s.hanging().size());
         gauge(
                 "paxos.host.leaderless",
                 "seconds",
-                "The longest that a group has been without a leader now",
+                "Longest time for which a currently leaderless group has had no known leader",
                 s -> s.leaderlessFor().toMillis() / 1e3);
-        gauge("paxos.host.calls.pending", null, "Calls that wait", HostStatus::pendingCalls);
+        gauge("paxos.host.calls.pending", null, "Number of pending requests", HostStatus::pendingCalls);
         gauge(
                 "paxos.host.disk.full",
                 null,

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** What can be seen of a node at any time: read from its status when somebody asks. */
+/** Registers the gauges that read a node's status whenever the registry polls them. */
 final class Looks {
     private static final Logger LOG = LoggerFactory.getLogger(Looks.class);
     private static final String PEER_CONNECTED = "paxos.peer.connected";
@@ -46,41 +46,42 @@ final class Looks {
         Meter before = series.take("paxos.role", Tags.of("role", Series.word(Role.STOPPED)));
         if (before instanceof Gauge stopped && stopped.value() == 0) {
             LOG.warn(
-                    "the metrics of node {} take the place of others with the same tags, whose node still runs. If that is one of"
-                            + " another cluster, give each a tag of its own, as in new PaxosMetrics(node, Tags.of(\"cluster\","
-                            + " \"orders\")); if it is the same node, bind it once",
+                    "the metrics of node {} replace metrics with the same tags whose node is still running."
+                            + " If that node belongs to another cluster, give each cluster its own tag, as in new"
+                            + " PaxosMetrics(node, Tags.of(\"cluster\", \"orders\")); if it is the same node, bind it"
+                            + " only once",
                     node.status().node());
         }
         for (Role role : Role.values()) {
             gauge(
                     "paxos.role",
                     null,
-                    "1 for what the node does",
+                    "1 for the current role of the node",
                     Tags.of("role", Series.word(role)),
                     s -> is(s.role() == role));
         }
-        gauge("paxos.failed", null, "1 if the node has stopped by itself", s -> is(hasFailed(s)));
-        gauge("paxos.leader", null, "The id of the leader; 0 if none is known", NodeStatus::leader);
+        gauge("paxos.failed", null, "1 if the node has stopped because of a failure", s -> is(hasFailed(s)));
+        gauge("paxos.leader", null, "Id of the leader; 0 if no leader is known", NodeStatus::leader);
         total(
                 "paxos.ballots",
                 null,
-                "Attempts to lead, of all members",
+                "Number of election attempts by all members (the round of the promised ballot)",
                 s -> s.ballot().round());
         gauge(
                 "paxos.members",
                 null,
-                "How many members there are",
+                "Number of members",
                 s -> s.membership().members().size());
     }
 
     private void health() {
-        gauge("paxos.ready", null, "1 if the node does its work", Looks::ready);
+        gauge("paxos.ready", null, "1 if the node is ready to serve requests", Looks::ready);
         for (NodeHealth.Reason reason : NodeHealth.Reason.values()) {
-            if (reason != NodeHealth.Reason.STOPPED) { // which its role tells, and whether it should have
+            if (reason != NodeHealth.Reason.STOPPED) { // paxos.role and paxos.failed already report a stop.
                 gauge(
                         "paxos.problem",
                         null,
-                        "1 for what is wrong with the node",
+                        "1 for each current health problem of the node",
                         Tags.of("reason", Series.word(reason)),
                         s -> is(s.health().has(reason)));
             }
@@ -91,7 +92,7 @@ final class Looks {
         return status.role() == Role.STOPPED ? Double.NaN : is(status.health().isReady());
     }
 
-    /** A member that was removed stops, too, as it should. */
+    /** A removed member also stops with an exception, but that is expected and does not count as a failure. */
     private static boolean hasFailed(NodeStatus status) {
         Throwable failure = status.failure();
         return failure != null
@@ -102,34 +103,38 @@ final class Looks {
         gauge(
                 "paxos.slots.chosen",
                 null,
-                "The end of the log, as far as the node has it",
+                "Last slot of the chosen (committed) prefix on this node",
                 s -> s.log().chosenUpTo());
         gauge(
                 "paxos.slots.executed",
                 null,
-                "The last slot that was executed",
+                "Last slot that was applied",
                 s -> s.log().executedSlot());
-        gauge("paxos.lag.slots", null, "Slots that are chosen and not executed here", Looks::lag);
+        gauge("paxos.lag.slots", null, "Number of slots that are chosen but not yet applied on this node", Looks::lag);
         gauge(
                 "paxos.lag.size",
                 "bytes",
-                "Chosen commands that wait for the state machine",
+                "Size of the chosen commands that are waiting to be applied",
                 s -> s.log().waitingBytes());
         gauge(
                 "paxos.lag.time",
                 "seconds",
-                "Age of the last slot that was executed, if there are more",
+                "Age of the last applied slot while later slots are chosen; otherwise 0",
                 Looks::lagSeconds);
         gauge(
                 "paxos.log.time",
                 "seconds",
-                "Time of the log, since 1970",
+                "Log time, since the Unix epoch",
                 s -> seconds(s.log().time().toEpochMilli()));
-        gauge("paxos.clock", "seconds", "Time of the machine, since 1970", s -> seconds(System.currentTimeMillis()));
+        gauge(
+                "paxos.clock",
+                "seconds",
+                "Wall-clock time of the machine, since the Unix epoch",
+                s -> seconds(System.currentTimeMillis()));
         gauge(
                 "paxos.rebuilding",
                 null,
-                "1 while the node gets back what its disk has lost",
+                "1 while the node fetches data that its disk has lost",
                 s -> is(s.log().rebuilding()));
     }
 
@@ -152,29 +157,29 @@ final class Looks {
             gauge(
                     "paxos.disk.room",
                     null,
-                    "1 for how much room there is",
+                    "1 for the current level of free disk space",
                     Tags.of("level", Series.word(level)),
                     s -> is(s.storage().disk().level() == level));
         }
         gauge(
                 "paxos.disk.usable",
                 "bytes",
-                "Room on the disk",
+                "Usable free disk space",
                 s -> usable(s.storage().disk()));
         total(
                 "paxos.journal.written",
                 "bytes",
-                "Journal that was written",
+                "Bytes written to the journal",
                 s -> s.storage().durablePosition());
         gauge(
                 "paxos.snapshot.slot",
                 null,
-                "The last slot in the newest snapshot",
+                "Last slot in the latest snapshot",
                 s -> s.snapshot().slot());
         gauge(
                 "paxos.snapshot.time",
                 "seconds",
-                "When it was written, since 1970; 0 if there is none",
+                "Time at which the latest snapshot was written, since the Unix epoch; 0 if there is none",
                 Looks::snapshotTime);
     }
 
@@ -191,28 +196,28 @@ final class Looks {
         gauge(
                 "paxos.calls.waiting",
                 null,
-                "Calls that wait here, of clients, too",
+                "Number of pending requests on this node, including those of remote clients",
                 s -> s.load().pendingCalls());
         gauge(
                 "paxos.calls.max",
                 null,
-                "Calls that may wait (Limits.pendingCalls)",
+                "Maximum number of pending requests (Limits.pendingCalls)",
                 s -> s.load().pendingCallsMax());
         gauge(
                 "paxos.memory.used",
                 "bytes",
-                "Payload that the node holds",
+                "Payload that the node holds in memory",
                 s -> s.load().memoryBytes());
         gauge(
                 "paxos.memory.max",
                 "bytes",
-                "Payload that it may hold (Limits.memoryBytes)",
+                "Maximum payload in memory (Limits.memoryBytes)",
                 s -> s.load().memoryBytesMax());
-        gauge("paxos.sessions", null, "Open sessions", s -> s.load().sessions());
+        gauge("paxos.sessions", null, "Number of open sessions", s -> s.load().sessions());
         total(
                 "paxos.frames.dropped",
                 null,
-                "Frames that were refused or found no room",
+                "Number of frames dropped because they were rejected or a queue was full",
                 s -> s.load().framesDropped());
     }
 
@@ -232,21 +237,24 @@ final class Looks {
         series.total(name, unit, says, () -> value.apply(node.status()));
     }
 
-    /** A node that has stopped reaches nobody, which is no sign of trouble with the others. */
+    /** Returns NaN for a stopped node, because its lack of connections does not indicate a problem with its peers. */
     private static double reaches(NodeStatus status, int member) {
         return status.role() == Role.STOPPED
                 ? Double.NaN
                 : is(status.peers().connected().contains(member));
     }
 
-    /** Follows the members in the status, until the first change is reported. */
+    /** Updates the peer gauges from the members in the status, unless a membership change has already been reported. */
     synchronized void lookAtMembers() {
         if (!hasSeenChange) {
             keepPeers(node.status().membership().members());
         }
     }
 
-    /** A change is reported when it is chosen. The status shows it only after the state machine has reached it. */
+    /**
+     * Updates the peer gauges when a membership change is chosen. The status shows the change only after it has been
+     * applied.
+     */
     synchronized void membersChanged(Set<Integer> members) {
         hasSeenChange = true;
         keepPeers(members);

@@ -14,19 +14,19 @@ final class SecurityGauges {
         series.gauge(
                 prefix + "certificate.expiry",
                 "seconds",
-                "When the first certificate expires, since 1970; infinite without TLS",
+                "Earliest expiry time of the certificates, since the Unix epoch; infinite without TLS",
                 Tags.empty(),
                 () -> seconds(status.get()));
         series.gauge(
                 prefix + "files.unencrypted",
                 null,
-                "Files in clear text in a storage that has a key",
+                "Number of files in clear text in a storage that has a key",
                 Tags.empty(),
                 () -> status.get().encryption().unencryptedFiles());
         series.gauge(
                 prefix + "files.old.key",
                 null,
-                "Files that need a key other than the current one",
+                "Number of files that need a key other than the current one",
                 Tags.empty(),
                 () -> status.get().encryption().oldKeyFiles());
     }

@@ -18,12 +18,13 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The meters of one node in one registry, which come and go together. Each takes the place of one with the same name
- * and tags: a registry would go on with that, which may be the one of a node that was closed. Thread-safe.
+ * The meters of one node in one registry, which are registered and removed together. Each meter replaces any existing
+ * meter with the same name and tags. Otherwise the registry would keep using the existing meter, which may belong to a
+ * closed node. Thread-safe.
  */
 final class Series {
 
-    /** The buckets of all durations: what a quick disk takes, and what a caller waits for at most. */
+    /** The histogram buckets of all timers, from the latency of a fast disk to the default request timeout. */
     private static final Duration[] DURATIONS = {
         Duration.ofNanos(100_000),
         Duration.ofNanos(250_000),
@@ -53,7 +54,7 @@ final class Series {
         this.tags = tags;
     }
 
-    /** {@return a value as a tag has it} */
+    /** {@return the tag value for an enum constant} */
     static String word(Enum<?> value) {
         return value.name().toLowerCase(Locale.ROOT);
     }
@@ -70,8 +71,8 @@ final class Series {
     }
 
     Meter total(String name, @Nullable String unit, String says, Supplier<Number> value) {
-        // A registry forgets the object that it is given, if nobody else has it. This one is in the hands of every
-        // gauge.
+        // A registry holds only a weak reference to the object of a function counter. This object stays reachable
+        // because every gauge refers to it.
         return register(
                 name,
                 Tags.empty(),
@@ -111,19 +112,23 @@ final class Series {
                         .register(registry));
     }
 
-    /** Makes a meter of all its tags. */
+    /** Creates a meter from its complete set of tags. */
     private interface Maker<M extends Meter> {
         M make(Tags all);
     }
 
-    /** Takes away what the registry has under such a name and tags, whoever put it there; null if nothing. */
+    /**
+     * Removes and returns the meter with this name and these tags, even if other code registered it. Returns null if
+     * there is no such meter.
+     */
     @Nullable
     Meter take(String name, Tags own) {
         return registry.removeByPreFilterId(
-                new Meter.Id(name, tags.and(own), null, null, Meter.Type.OTHER)); // name and tags are compared
+                // Ids are compared by name and tags only.
+                new Meter.Id(name, tags.and(own), null, null, Meter.Type.OTHER));
     }
 
-    /** Does {@link #take} for each value that a tag has among the meters of this name. */
+    /** Calls {@link #take} for each value of the tag among the meters with this name. */
     void takeAll(String name, String tag) {
         for (Meter meter : registry.find(name).tagKeys(tag).meters()) {
             take(name, Tags.of(tag, Objects.requireNonNull(meter.getId().getTag(tag))));
@@ -135,20 +140,20 @@ final class Series {
         take(name, own);
         M meter = maker.make(all);
         ours.add(meter);
-        if (ended) { // by another thread meanwhile
+        if (ended) { // Another thread has called end() in the meantime.
             remove(meter);
         }
         return meter;
     }
 
-    /** Takes one of them away, unless another node's has taken its place. */
+    /** Removes one meter of this set from the registry, unless another node's meter has replaced it. */
     synchronized void remove(Meter meter) {
         if (ours.remove(meter) && registry.getMeters().stream().anyMatch(there -> there == meter)) {
             registry.remove(meter);
         }
     }
 
-    /** Takes all of them away. */
+    /** Removes all meters of this set from the registry. */
     synchronized void end() {
         ended = true;
         for (Meter there : registry.getMeters()) {

@@ -21,13 +21,16 @@ final class TypeCounts implements NodeMeter {
     TypeCounts(Series series, String type) {
         Tags tags = Tags.of("type", type);
         failures = new Failures(series, "paxos.host.calls.failed", tags);
-        propose = series.timer("paxos.host.propose", "From a command of this process to its answer", tags);
-        read = series.timer("paxos.host.read", "From a read of this process to its answer", tags);
-        apply = series.timer("paxos.host.apply", "To execute the commands of a slot", tags);
-        snapshot = series.timer("paxos.host.snapshot", "To write a snapshot", tags);
-        commands = series.counter("paxos.host.commands", "Commands in the slots that were executed", tags);
-        leaderChanges =
-                series.counter("paxos.host.leader.changes", "How often a group followed another leader, or none", tags);
+        propose = series.timer(
+                "paxos.host.propose", "Latency of commands proposed by this process, from proposal to result", tags);
+        read = series.timer("paxos.host.read", "Latency of reads by this process", tags);
+        apply = series.timer("paxos.host.apply", "Time to apply the commands of a slot", tags);
+        snapshot = series.timer("paxos.host.snapshot", "Time to write a snapshot", tags);
+        commands = series.counter("paxos.host.commands", "Number of commands in the applied slots", tags);
+        leaderChanges = series.counter(
+                "paxos.host.leader.changes",
+                "Number of times that the known leader of a group changed or was lost",
+                tags);
     }
 
     @Override

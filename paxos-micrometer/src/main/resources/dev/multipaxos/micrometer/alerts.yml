@@ -1,5 +1,5 @@
-# Alerts for Prometheus: name this file under rule_files. What to do about each is in docs/guide/metrics.md.
-# If clusters share a job and a group, add the label that tells them apart to each "by (job, group)".
+# Prometheus alerting rules. List this file under rule_files. docs/guide/metrics.md explains how to handle each alert.
+# If several clusters share a job and a group, add the label that distinguishes them to each "by (job, group)".
 groups:
   - name: multipaxos
     rules:
@@ -9,14 +9,14 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "{{ $labels.job }}: no member leads, so no command is taken"
+          summary: "{{ $labels.job }}: the cluster has no leader, so it cannot commit commands"
 
       - alert: PaxosNodeFailed
         expr: paxos_failed == 1
         labels:
           severity: critical
         annotations:
-          summary: "{{ $labels.job }}: member {{ $labels.member }} has stopped by itself"
+          summary: "{{ $labels.job }}: member {{ $labels.member }} has stopped because of a failure"
 
       - alert: PaxosNotReady
         expr: paxos_ready == 0
@@ -24,7 +24,7 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "{{ $labels.job }}: member {{ $labels.member }} does not do its work; PaxosProblem or its log says why"
+          summary: "{{ $labels.job }}: member {{ $labels.member }} is not ready; see PaxosProblem or the member's log for the cause"
 
       - alert: PaxosProblem
         expr: paxos_problem{reason!~"certificate_.*|key_missing|unencrypted_files|old_key_in_use"} == 1
@@ -32,7 +32,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "{{ $labels.job }}: something is wrong with member {{ $labels.member }}: {{ $labels.reason }}"
+          summary: "{{ $labels.job }}: member {{ $labels.member }} has a health problem: {{ $labels.reason }}"
 
       - alert: PaxosRestartWouldFail
         expr: (paxos_problem{reason=~"certificate_invalid|certificate_unreadable|key_missing"} or paxos_host_problem{reason=~"certificate_invalid|certificate_unreadable|key_missing"}) == 1
@@ -40,7 +40,7 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "{{ $labels.job }}: member {{ $labels.member }} would not come back after a restart: {{ $labels.reason }}"
+          summary: "{{ $labels.job }}: member {{ $labels.member }} would fail to start or connect after a restart: {{ $labels.reason }}"
 
       - alert: PaxosCertificateExpiring
         expr: (paxos_problem{reason=~"certificate_expiring"} or paxos_host_problem{reason=~"certificate_expiring"}) == 1
@@ -56,7 +56,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "{{ $labels.job }}: member {{ $labels.member }} has files that are not under its current key: {{ $labels.reason }}"
+          summary: "{{ $labels.job }}: member {{ $labels.member }} has files that are not encrypted with its current key: {{ $labels.reason }}"
 
       - alert: PaxosMemberUnreachable
         expr: paxos_peer_connected == 0
@@ -79,7 +79,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "{{ $labels.job }}: the leader has changed again and again within an hour"
+          summary: "{{ $labels.job }}: the leader has changed repeatedly in the last hour"
 
       - alert: PaxosSlowDisk
         expr: histogram_quantile(0.99, sum by (job, group, member, le) (rate(paxos_force_seconds_bucket[5m]))) > 0.1
@@ -87,7 +87,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "{{ $labels.job }}: the disk of member {{ $labels.member }} often takes {{ $value | humanizeDuration }} for a write"
+          summary: "{{ $labels.job }}: the p99 fsync latency of member {{ $labels.member }} is {{ $value | humanizeDuration }}"
 
       - alert: PaxosCallsFail
         expr: sum by (job, group, member, reason) (rate(paxos_calls_failed_total{reason!="other"}[5m])) > 0.1
@@ -95,7 +95,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "{{ $labels.job }}: calls of member {{ $labels.member }} end with {{ $labels.reason }}"
+          summary: "{{ $labels.job }}: requests on member {{ $labels.member }} are failing with {{ $labels.reason }}"
 
       - alert: PaxosClockWrong
         expr: abs(paxos_clock_seconds - timestamp(paxos_clock_seconds)) > 2
