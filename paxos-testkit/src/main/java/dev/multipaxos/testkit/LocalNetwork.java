@@ -106,7 +106,7 @@ public final class LocalNetwork {
         try {
             return Integer.parseInt(address.substring(address.lastIndexOf(':') + 1));
         } catch (NumberFormatException e) {
-            throw new IllegalArgumentException("address '" + address + "' does not end with the number of a node", e);
+            throw new IllegalArgumentException("address '" + address + "' does not end with a node id", e);
         }
     }
 

@@ -50,17 +50,18 @@ final class LocalQuestion {
             dial();
             return over;
         }
-        boolean gone = hungUp || network.find(to) != dialled; // check first: an earlier frame still counts
+        // Check this first, so that a frame sent before the close is not missed.
+        boolean gone = hungUp || network.find(to) != dialled;
         Bytes arrived = frame;
         if (arrived != null) {
             over = true;
             dialled.clientLeft(connection);
             answer.answered(arrived);
         } else if (gone) {
-            fail("it closed the connection before it answered");
+            fail("the connection was closed before a response arrived");
         } else if (System.nanoTime() - askedNanos > TimeUnit.SECONDS.toNanos(LIMIT_SECONDS)) {
             dialled.clientLeft(connection);
-            fail("no answer came within " + LIMIT_SECONDS + " s");
+            fail("no response within " + LIMIT_SECONDS + " s");
         }
         return over;
     }
@@ -68,14 +69,14 @@ final class LocalQuestion {
     private void dial() {
         LocalTransport found = network.find(to);
         if (found == null || network.isCut(from, to)) {
-            fail("it cannot be reached: nobody listens there");
+            fail("unreachable: no node is listening at this address");
             return;
         }
         Verdict verdict = found.judgeClient("local-" + from, hello);
         if (verdict == null) {
-            fail("it closed the connection before it answered");
+            fail("the connection was closed before a response arrived");
         } else if (verdict.refusal() != null) {
-            fail("it refuses: " + verdict.refusal());
+            fail("connection rejected: " + verdict.refusal());
         } else {
             target = found;
             connection = found.admitClient(this::heard, () -> hungUp = true);

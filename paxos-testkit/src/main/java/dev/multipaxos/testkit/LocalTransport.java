@@ -51,12 +51,13 @@ final class LocalTransport implements Transport {
     private volatile int frameBytesMax;
 
     private final Map<Integer, LocalTransport> links = new ConcurrentHashMap<>(); // the destinations of sent frames
-    // as reported to the receiver; own thread only
+    // The connected peers, as reported to the receiver. Only this transport's thread uses the map.
     private final Map<Integer, LocalTransport> connected = new HashMap<>();
     private final Map<Long, Client> clients = new ConcurrentHashMap<>();
     private final Map<LocalTransport, List<Queued>> unflushed = new HashMap<>(); // owned by the sending thread
-    private final AtomicLong queuedBytes = new AtomicLong(); // for this node and its clients, flushed or not
-    private final AtomicLong bulkBytes = new AtomicLong(); // for this node
+    // Bytes queued for this node and its clients, flushed or not.
+    private final AtomicLong queuedBytes = new AtomicLong();
+    private final AtomicLong bulkBytes = new AtomicLong(); // bulk bytes queued for this node
 
     private final Object lock = new Object();
     private final TreeSet<Integer> wanted = new TreeSet<>(); // guarded by lock
@@ -79,7 +80,7 @@ final class LocalTransport implements Transport {
     @Override
     public int start(String bind, int frameBytesMax, Receiver target) throws IOException {
         if (network.find(node) != null) {
-            throw new IOException("node " + node + " is already up in this network");
+            throw new IOException("node " + node + " is already running in this network");
         }
         receiver = target;
         this.frameBytesMax = frameBytesMax;
@@ -187,7 +188,7 @@ final class LocalTransport implements Transport {
         return true;
     }
 
-    /** One frame always fits, however large. */
+    /** Returns whether the frame would overflow the queue. An empty queue accepts a frame of any size. */
     private boolean isFull(Bytes frame) {
         long queued = queuedBytes.get();
         return queued > 0 && queued + bytes(frame) > QUEUE_BYTES_MAX;
@@ -271,7 +272,7 @@ final class LocalTransport implements Transport {
                 }
                 taken.addAll(arrived);
                 arrived.clear();
-                if (!bulk.isEmpty()) { // one per iteration, so that other frames overtake the remaining bulk frames
+                if (!bulk.isEmpty()) { // Take one per iteration, so that ordinary frames can overtake bulk frames.
                     taken.add(bulk.remove());
                 }
                 peers.addAll(wanted);

@@ -38,7 +38,7 @@ final class MemorySnapshots implements SnapshotStore {
         StorageException unread; // set after a read has failed
 
         @Nullable
-        String readFailure; // fails reads of this snapshot only
+        String readFailure; // if set, reads of this snapshot fail
 
         Stored(Id id, Bytes content, Kind kind) {
             this.id = id;
@@ -54,16 +54,16 @@ final class MemorySnapshots implements SnapshotStore {
     private final List<Stored> all = new ArrayList<>(); // in the order in which they were committed
     private long life; // counts opens; readers and writers from an earlier open are invalid
     private boolean open;
-    private @Nullable String failure; // fails every write
-    private @Nullable String nextFailure; // fails one snapshot write
-    private @Nullable String readFailure; // fails every snapshot read
+    private @Nullable String failure; // if set, every write fails
+    private @Nullable String nextFailure; // if set, the next snapshot write fails
+    private @Nullable String readFailure; // if set, every snapshot read fails
 
     // ---- storage lifecycle and fault injection ----
 
     synchronized void open() {
         open = true;
         life++;
-        all.forEach(stored -> stored.unread = null); // must be detected again
+        all.forEach(stored -> stored.unread = null); // Read failures must be detected again.
     }
 
     synchronized void close() {
@@ -111,7 +111,7 @@ final class MemorySnapshots implements SnapshotStore {
     synchronized void copyTo(MemorySnapshots other) {
         for (Stored stored : all) {
             Stored copy = new Stored(stored.id, stored.content, stored.kind);
-            copy.damaged = stored.damaged; // must be detected again
+            copy.damaged = stored.damaged; // The copy must detect the corruption again.
             copy.readFailure = stored.readFailure;
             other.all.add(copy);
         }
@@ -156,7 +156,7 @@ final class MemorySnapshots implements SnapshotStore {
         checkWritable(life);
         Stored settled = newest(stored -> stored.id.equals(id) && !stored.kind.isDismissed());
         if (settled == null) {
-            throw new StorageException(Code.MISSING_FILE, id + " is gone: take another", null);
+            throw new StorageException(Code.MISSING_FILE, id + " no longer exists: use another snapshot", null);
         }
         settled.kind = Kind.COUNTS;
         retireOld();
@@ -198,7 +198,7 @@ final class MemorySnapshots implements SnapshotStore {
         }
         if (newest == null
                 && all.stream().anyMatch(stored -> stored.id.group() == group && stored.kind == Kind.COUNTS)) {
-            throw damaged("of group " + group + " every snapshot");
+            throw damaged("every snapshot of group " + group);
         }
         return newest == null ? null : newest.id;
     }
@@ -279,7 +279,8 @@ final class MemorySnapshots implements SnapshotStore {
     }
 
     private static StorageException damaged(String what) {
-        return new StorageException(Code.DAMAGED, what + " is damaged, as the test wanted: get another", null);
+        return new StorageException(
+                Code.DAMAGED, what + " is damaged (injected by the test): use another snapshot", null);
     }
 
     private void checkOpen(long since) throws StorageException {

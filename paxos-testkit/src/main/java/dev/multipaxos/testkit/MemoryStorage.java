@@ -22,8 +22,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * An in-memory storage for tests, with fault injection. The object plays the role of the <i>disk</i>: pass it to the
- * next node, and that node finds everything the previous one synced. It grows until it is trimmed. A trim discards
- * every record that it is allowed to, so a record that was trimmed too early is missed immediately.
+ * next node, and that node finds all data that the previous node synced. The storage grows until it is trimmed. A trim
+ * discards every record that it is allowed to, so a premature trim shows up immediately.
  *
  * <p>Thread-safe.
  */
@@ -77,12 +77,12 @@ public final class MemoryStorage implements DurableStorage {
     /**
      * Simulates a power loss. Any node that still uses this storage fails from now on.
      *
-     * @return a storage with everything that was synced, for the next node to open
+     * @return a storage with all synced data, for the next node to open
      */
     public MemoryStorage crash() {
         MemoryStorage copy = new MemoryStorage();
         synchronized (lock) {
-            fail("the power is lost");
+            fail("simulated power loss");
             copy.foundingRecord = foundingRecord;
             copy.required = required;
             copy.owner = owner;
@@ -167,8 +167,8 @@ public final class MemoryStorage implements DurableStorage {
     }
 
     /**
-     * Sets the free space that this storage reports. The storage itself rejects nothing. The node notices the change
-     * within about a second and decides how to react.
+     * Sets the free space that this storage reports. The storage itself still accepts all writes. The node notices the
+     * change within about a second and decides how to react.
      *
      * @param space the free space to report from now on
      */
@@ -235,7 +235,8 @@ public final class MemoryStorage implements DurableStorage {
                 throw new StorageException(
                         Code.FOREIGN, "the storage belongs to node " + owner + ", not to node " + node, null);
             } else if (!Objects.equals(founding, foundingRecord)) {
-                throw new StorageException(Code.FOREIGN, "the storage was founded with other members or limits", null);
+                throw new StorageException(
+                        Code.FOREIGN, "the storage was bootstrapped with different members or limits", null);
             }
             open = true;
             bootCount++;
@@ -262,7 +263,7 @@ public final class MemoryStorage implements DurableStorage {
             } catch (StorageException e) {
                 throw e;
             } catch (IOException e) {
-                throw new StorageException(Code.DAMAGED, "a record makes no sense: " + e.getMessage(), e);
+                throw new StorageException(Code.DAMAGED, "invalid record: " + e.getMessage(), e);
             }
         }
     }
@@ -397,7 +398,7 @@ public final class MemoryStorage implements DurableStorage {
     @Override
     public void trimGroups(List<GroupTrim> wanted, long keepBytes) throws StorageException {
         if (keepBytes < 0) {
-            throw new IllegalArgumentException(keepBytes + " bytes to keep must not be negative");
+            throw new IllegalArgumentException("keepBytes must not be negative: " + keepBytes);
         }
         trim(wanted, ALL_GROUPS, keepBytes);
     }
@@ -428,9 +429,9 @@ public final class MemoryStorage implements DurableStorage {
     private void check(GroupTrim trim, long keepBytes) {
         for (long from : new long[] {trim.restatedFrom(), trim.copiedFrom()}) {
             if (trim.group() <= 0 || trim.upTo() < 0 || from < 0 || from > position || keepBytes < 0) {
-                throw new IllegalArgumentException("group " + trim.group() + " must be positive, slot " + trim.upTo()
-                        + " and " + keepBytes + " bytes to keep not negative, position " + from + " from 0 to "
-                        + position + ", the durable end");
+                throw new IllegalArgumentException("invalid trim: group " + trim.group() + " must be positive, slot "
+                        + trim.upTo() + " and keepBytes " + keepBytes + " must not be negative, and position " + from
+                        + " must be between 0 and the durable position " + position);
             }
         }
     }
@@ -464,6 +465,6 @@ public final class MemoryStorage implements DurableStorage {
     /** {@return a human-readable description} */
     @Override
     public String toString() {
-        return "a storage in memory";
+        return "in-memory storage";
     }
 }

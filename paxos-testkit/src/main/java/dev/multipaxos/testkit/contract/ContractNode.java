@@ -34,13 +34,13 @@ final class ContractNode implements Receiver {
     static final String BULK = "bulk frame of peer";
     static final String CLIENT = "frame of client";
     static final String CLIENT_CLOSED = "client closed";
-    static final String GREETED = "greeted by";
-    static final String ANSWERED = "answered by";
-    static final String DECLINED = "declined by";
+    static final String GREETED = "handshake from";
+    static final String ANSWERED = "handshake response from";
+    static final String DECLINED = "rejected by";
     static final String BURST = "end of a burst";
-    static final String HELLO = "hello made for";
-    static final String ANSWER = "answer to question";
-    static final String NO_ANSWER = "no answer to question";
+    static final String HELLO = "handshake created for";
+    static final String ANSWER = "response to request";
+    static final String NO_ANSWER = "failure of request";
 
     private static final Duration RESEND_AFTER = Duration.ofMillis(200);
 
@@ -106,7 +106,7 @@ final class ContractNode implements Receiver {
     /** Waits for a condition. The timeout serves only to end a failing test. */
     void await(String sentence, BooleanSupplier condition) {
         if (!comes(condition, patience)) {
-            fail(sentence + ": waited in vain at node " + id + "; " + last());
+            fail(sentence + ": timed out at node " + id + "; " + last());
         }
     }
 
@@ -119,7 +119,7 @@ final class ContractNode implements Receiver {
                 return;
             }
         } while (System.nanoTime() < deadline);
-        fail(sentence + ": sent again and again, and waited in vain at node " + id + "; " + last());
+        fail(sentence + ": timed out at node " + id + " despite resending; " + last());
     }
 
     private synchronized boolean comes(BooleanSupplier condition, Duration limit) {
@@ -139,7 +139,7 @@ final class ContractNode implements Receiver {
     }
 
     private synchronized String last() {
-        return "what happened last: " + events.subList(Math.max(0, events.size() - 10), events.size());
+        return "last events: " + events.subList(Math.max(0, events.size() - 10), events.size());
     }
 
     /** Sends a request to an address as node 0, and returns the number under which its outcome is recorded. */
@@ -163,9 +163,9 @@ final class ContractNode implements Receiver {
     }
 
     private void outcome(String what, long question, Bytes frame) {
-        enter("question " + question);
+        enter("request " + question);
         event(what, question, frame);
-        leave("question " + question);
+        leave("request " + question);
     }
 
     /** Waits until a request fails, and returns the reason. */
@@ -206,7 +206,7 @@ final class ContractNode implements Receiver {
             assertEquals(
                     1,
                     count(ANSWER, question) + count(NO_ANSWER, question),
-                    "ask: exactly one of the methods of an answer is called, once, and before close returns");
+                    "ask: exactly one method of the Answer is called, once, before close returns");
         }
         assertEquals(List.of(), broken, "at node " + id);
     }
@@ -215,14 +215,14 @@ final class ContractNode implements Receiver {
 
     private synchronized void enter(String connection) {
         if (closed) {
-            broken.add("close: joins every thread of the transport, but then " + connection + " was heard");
+            broken.add("close: joins every thread of the transport, but a callback ran afterwards: " + connection);
         }
         if (Thread.currentThread() == caller) {
-            broken.add("the receiver is called by the transport's own threads, but was by the one that called it: "
-                    + connection);
+            broken.add("the receiver is called on the transport's own threads, but this callback ran on the"
+                    + " caller's thread: " + connection);
         }
         if (inside.put(connection, Thread.currentThread()) != null) {
-            broken.add("the receiver is called one at a time for each connection, but was not for " + connection);
+            broken.add("callbacks for one connection never overlap, but they did for " + connection);
         }
     }
 
@@ -246,23 +246,23 @@ final class ContractNode implements Receiver {
     public Verdict onHello(int dialled, String remote, Bytes hello) {
         if (dialled != 0 && isDeclining(hello)) {
             event(DECLINED, dialled, hello);
-            return Verdict.refused("node " + id + " was told no");
+            return Verdict.refused("node " + id + " was rejected");
         }
         String text = hello.toUtf8();
         if (!text.startsWith("node ")) {
-            complain("onHello: gets the other side's first frame, but got " + hello);
-            return Verdict.refused("no greeting");
+            complain("onHello: receives the other side's first frame, but received " + hello);
+            return Verdict.refused("not a handshake");
         }
         if (remote.isEmpty()) {
-            complain("onHello: is told where the other side is");
+            complain("onHello: receives the remote address, but it was empty");
         }
         int node = Integer.parseInt(text.substring(5));
         event(dialled == 0 ? GREETED : ANSWERED, node, hello);
         if (dialled != 0 && dialled != node) {
-            complain("onHello: the node that was dialled is " + dialled + ", but node " + node + " answers");
+            complain("onHello: the transport connected to node " + dialled + ", but node " + node + " responded");
         }
         if (!admits.test(node)) {
-            return Verdict.refused("node " + id + " does not want it").withAnswer(declining);
+            return Verdict.refused("node " + id + " rejects the connection").withAnswer(declining);
         }
         synchronized (this) {
             admitted.add((long) node);
@@ -283,7 +283,7 @@ final class ContractNode implements Receiver {
     @Override
     public void onClient(long connection, Bytes frame) {
         if (connection == 0) {
-            complain("onClient: the name of a connection is never 0");
+            complain("onClient: a connection id is never 0");
         }
         frame(CLIENT, connection, 0, frame);
     }
@@ -292,11 +292,12 @@ final class ContractNode implements Receiver {
         enter(what + " " + who);
         synchronized (this) {
             if (!admitted.contains(greetedAs)) {
-                broken.add(
-                        "nothing is let through before both sides were admitted, but a " + what + " " + who + " was");
+                broken.add("no frame is delivered before both sides are admitted, but a " + what + " " + who
+                        + " was delivered");
             }
             if (has(CLIENT_CLOSED, who) && what.equals(CLIENT)) {
-                broken.add("onClientClosed: the connection is closed, and its name never used again, but a frame came");
+                broken.add("onClientClosed: the connection is closed and its id is never reused, but a frame"
+                        + " arrived on it");
             }
         }
         event(what, who, frame);
@@ -324,7 +325,7 @@ final class ContractNode implements Receiver {
     public void onPeerConnected(int node) {
         enter("link to " + node);
         if (count(CONNECTED, node) > count(DISCONNECTED, node)) {
-            complain("onPeerConnected: node " + node + " can now be reached, but it could before");
+            complain("onPeerConnected: called for node " + node + ", which was already connected");
         }
         event(CONNECTED, node, Bytes.EMPTY);
         leave("link to " + node);
@@ -334,7 +335,7 @@ final class ContractNode implements Receiver {
     public void onPeerDisconnected(int node) {
         enter("link to " + node);
         if (count(CONNECTED, node) <= count(DISCONNECTED, node)) {
-            complain("onPeerDisconnected: node " + node + " cannot be reached any more, but it could not before");
+            complain("onPeerDisconnected: called for node " + node + ", which was not connected");
         }
         event(DISCONNECTED, node, Bytes.EMPTY);
         leave("link to " + node);

@@ -49,7 +49,7 @@ public abstract class DurableReadContract {
     }
 
     @Test
-    void a_read_visits_what_touches_the_slots_that_are_wanted_and_nothing_else() throws Exception {
+    void read_visits_only_the_records_of_the_requested_slots() throws Exception {
         StoragePlace place = newPlace();
         Started started = bench.start(place);
         List<StoredRecord> written = new ArrayList<>();
@@ -68,12 +68,12 @@ public abstract class DurableReadContract {
                     assertSame(
                             wanted(written, from, to),
                             read.found(),
-                            "read: records that touch given slots, oldest first");
+                            "read: visits the records of the requested slots, oldest first");
                     if (from <= 30) {
                         assertTrue(
                                 read.readTo() >= Math.min(to, 30),
-                                "read: returns the last slot of which everything was visited, but all of " + from
-                                        + " to " + to + " was, and it said " + read.readTo());
+                                "read: returns the last slot that was read completely; slots " + from + " to " + to
+                                        + " were read, but it returned " + read.readTo());
                     }
                 }
             }
@@ -88,18 +88,21 @@ public abstract class DurableReadContract {
     }
 
     @Test
-    void a_read_says_so_when_it_finds_nothing() throws Exception {
+    void read_reports_an_empty_result() throws Exception {
         Started started = bench.start(newPlace());
-        String sentence = "read: returns less than slotFrom if nothing was found";
+        String sentence = "read: returns less than slotFrom if no record was found";
         assertNothing(started.read(GROUP, 1, 10, 1_000), 1, sentence + ", in an empty journal");
         List<StoredRecord> written = sequence(GROUP, 5, 10, 100);
         written.addAll(sequence(OTHER_GROUP, 11, 20, 100));
         started.appendAndSync(written);
 
-        assertNothing(started.read(GROUP, 11, 20, 1_000), 11, sentence + ", not what another group has in these slots");
-        assertNothing(started.read(GROUP, 1, 4, 1_000), 1, sentence + ", in front of the first slot");
-        assertNothing(started.read(GROUP, 21, Long.MAX_VALUE, 1_000), 21, sentence + ", behind the last slot");
-        assertNothing(started.read(3, 1, 20, 1_000), 1, sentence + ", of a group that has nothing");
+        assertNothing(
+                started.read(GROUP, 11, 20, 1_000),
+                11,
+                sentence + ", even if another group has records in these slots");
+        assertNothing(started.read(GROUP, 1, 4, 1_000), 1, sentence + ", before the first slot");
+        assertNothing(started.read(GROUP, 21, Long.MAX_VALUE, 1_000), 21, sentence + ", after the last slot");
+        assertNothing(started.read(3, 1, 20, 1_000), 1, sentence + ", for a group without records");
     }
 
     private static void assertNothing(Read read, long slotFrom, String sentence) {
@@ -108,7 +111,7 @@ public abstract class DurableReadContract {
     }
 
     @Test
-    void a_read_visits_only_what_is_durable() throws Exception {
+    void read_visits_only_durable_records() throws Exception {
         Started started = bench.start(newPlace());
         List<StoredRecord> written = sequence(GROUP, 1, 10, 100);
         started.appendAndSync(written.subList(0, 6));
@@ -138,8 +141,7 @@ public abstract class DurableReadContract {
                 assertEquals(
                         latest,
                         readThrough(started, 1, 100, maxBytes),
-                        "read: of a slot it visits every record that is stored, at least the latest; maxBytes "
-                                + maxBytes);
+                        "read: visits every stored record of a slot, or at least the latest; maxBytes " + maxBytes);
             }
             started = bench.restart(started, place);
         }
@@ -165,7 +167,7 @@ public abstract class DurableReadContract {
     }
 
     @Test
-    void a_read_stops_soon_after_so_many_bytes_but_reads_one_slot_whole() throws Exception {
+    void read_stops_soon_after_max_bytes_but_completes_at_least_one_slot() throws Exception {
         Started started = bench.start(newPlace());
         List<StoredRecord> written = sequence(GROUP, 1, 500, 10_000);
         for (int batch = 0; batch < 500; batch += 50) {
@@ -176,23 +178,23 @@ public abstract class DurableReadContract {
                 Read read = started.read(GROUP, from, 500, maxBytes);
                 assertTrue(
                         read.readTo() >= from,
-                        "read: at least one slot is read whole; from slot " + from + " with maxBytes " + maxBytes
+                        "read: reads at least one complete slot; from slot " + from + " with maxBytes " + maxBytes
                                 + " it read to " + read.readTo());
                 long readTo = Math.min(read.readTo(), 500);
                 List<StoredRecord> whole = read.found().stream()
                         .filter(record -> record.slotTo() <= readTo)
                         .toList();
-                assertSame(wanted(written, from, readTo), whole, "read: everything was visited up to what it returns");
+                assertSame(wanted(written, from, readTo), whole, "read: visits all records up to the returned slot");
                 assertTrue(
                         read.found().size() * 10_000L <= 2 * maxBytes + 200_000,
-                        "read: stops soon after maxBytes, " + maxBytes + ", but visited "
+                        "read: stops soon after maxBytes (" + maxBytes + "), but visited "
                                 + read.found().size() + " records of 10,000 bytes");
             }
         }
     }
 
     @Test
-    void the_bodies_that_a_read_hands_over_may_be_kept() throws Exception {
+    void bodies_from_a_read_may_be_retained() throws Exception {
         Started started = bench.start(newPlace());
         List<StoredRecord> written = sequence(GROUP, 1, 100, 2_000);
         started.appendAndSync(written);
@@ -200,11 +202,11 @@ public abstract class DurableReadContract {
         started.appendAndSync(sequence(GROUP, 101, 300, 2_000));
         started.read(GROUP, 101, 300, Long.MAX_VALUE);
 
-        assertSame(written, kept, "RecordVisitor.body: may be kept");
+        assertSame(written, kept, "RecordVisitor.body: may be retained");
     }
 
     @Test
-    void one_thread_reads_what_is_durable_while_another_appends() throws Exception {
+    void one_thread_reads_durable_records_while_another_appends() throws Exception {
         Started started = bench.start(newPlace());
         int slots = 3_000;
         int readsMin = 100;
@@ -244,7 +246,7 @@ public abstract class DurableReadContract {
             reader.join();
         }
         if (failure.get() != null) {
-            throw new AssertionError("read: is called by another thread at the same time", failure.get());
+            throw new AssertionError("read: may run concurrently with appends on another thread", failure.get());
         }
     }
 
@@ -256,6 +258,6 @@ public abstract class DurableReadContract {
         List<StoredRecord> whole = read.found().stream()
                 .filter(record -> record.slotTo() <= readTo)
                 .toList();
-        assertSame(sequence(GROUP, from, readTo, 600), whole, "read: everything was visited up to what it returns");
+        assertSame(sequence(GROUP, from, readTo, 600), whole, "read: visits all records up to the returned slot");
     }
 }

@@ -62,23 +62,23 @@ public abstract class DurableStorageContract extends DurableTrimContract {
     // ---- identity ----
 
     @Test
-    void an_empty_storage_is_formatted_when_it_is_opened_and_found_again_afterwards() throws Exception {
+    void the_first_open_formats_the_storage_and_later_opens_keep_its_identity() throws Exception {
         StoragePlace place = newPlace();
         Started first = bench.start(place);
         assertTrue(first.identity().formatted(), "open: an empty storage is formatted");
-        assertNotEquals(0, first.identity().storageId(), "Identity.storageId: not 0");
-        assertEquals(1, first.identity().bootCount(), "Identity.bootCount: this time included, 1");
-        assertSame(List.of(), first.replayed(), "replay: nothing was appended to a new storage");
+        assertNotEquals(0, first.identity().storageId(), "Identity.storageId: is not 0");
+        assertEquals(1, first.identity().bootCount(), "Identity.bootCount: is 1 at the first open");
+        assertSame(List.of(), first.replayed(), "replay: a new storage has no records");
 
         Started again = first;
         for (int boot = 2; boot <= 4; boot++) {
             again = bench.restart(again, place);
-            assertFalse(again.identity().formatted(), "Identity.formatted: only the first open has formatted it");
+            assertFalse(again.identity().formatted(), "Identity.formatted: is true only at the first open");
             assertEquals(
                     first.identity().storageId(),
                     again.identity().storageId(),
-                    "Identity.storageId: drawn when the storage was formatted, the same at every open");
-            assertEquals(boot, again.identity().bootCount(), "Identity.bootCount: how often it was opened, 1, 2, 3 …");
+                    "Identity.storageId: is chosen when the storage is formatted and is the same at every" + " open");
+            assertEquals(boot, again.identity().bootCount(), "Identity.bootCount: increases by 1 with every open");
         }
     }
 
@@ -87,42 +87,45 @@ public abstract class DurableStorageContract extends DurableTrimContract {
         assertNotEquals(
                 bench.start(newPlace()).identity().storageId(),
                 bench.start(newPlace()).identity().storageId(),
-                "Identity.storageId: drawn at random, so that a node that lost its disk is known by its new one");
+                "Identity.storageId: is random, so that peers can detect that a node's disk was replaced");
     }
 
     @Test
-    void another_node_or_another_foundation_is_refused_and_changes_nothing() throws Exception {
+    void open_rejects_another_node_or_founding_record_without_side_effects() throws Exception {
         StoragePlace place = newPlace();
         Started first = bench.start(place);
         List<StoredRecord> written = sequence(GROUP, 1, 3, 50);
         first.appendAndSync(written);
         first.storage().close();
 
-        StorageException node =
-                refused(() -> place.storage().open(NODE + 1, FOUNDING), "open: refused if it belongs to another node");
+        StorageException node = refused(
+                () -> place.storage().open(NODE + 1, FOUNDING), "open: rejects a storage that belongs to another node");
         StorageException foundation = refused(
                 () -> place.storage().open(NODE, Bytes.utf8("other founders")),
-                "open: refused if it belongs to another foundation");
+                "open: rejects a storage with a different founding record");
         StorageException longer = refused(
                 () -> place.storage().open(NODE, Bytes.utf8(FOUNDING.toUtf8() + "!")),
                 "open: the founding record is compared byte by byte");
 
-        assertEquals(Code.FOREIGN, node.code(), "StorageException.code: of a storage that belongs to another node");
-        assertEquals(Code.FOREIGN, foundation.code(), "StorageException.code: of a storage of another foundation");
-        assertEquals(Code.FOREIGN, longer.code(), "StorageException.code: of a storage of another foundation");
+        assertEquals(
+                Code.FOREIGN, node.code(), "StorageException.code: is FOREIGN if the storage belongs to another node");
+        assertEquals(
+                Code.FOREIGN, foundation.code(), "StorageException.code: is FOREIGN if the founding record differs");
+        assertEquals(Code.FOREIGN, longer.code(), "StorageException.code: is FOREIGN if the founding record differs");
         Started again = bench.start(place);
-        assertEquals(2, again.identity().bootCount(), "open: when it is refused, nothing was changed");
-        assertSame(written, again.replayed(), "open: when it is refused, nothing was changed");
+        assertEquals(2, again.identity().bootCount(), "open: a rejected open has no effect");
+        assertSame(written, again.replayed(), "open: a rejected open has no effect");
     }
 
     @Test
-    void a_storage_that_tells_its_foundation_takes_another_one_and_keeps_all_else() throws Exception {
+    void replacing_the_founding_record_keeps_all_other_data() throws Exception {
         StoragePlace place = newPlace();
         Bytes told = place.storage().foundingRecord();
-        Assumptions.assumeTrue(told != null, "this storage cannot tell what it was founded with");
-        assertEquals(Bytes.EMPTY, told, "foundingRecord: empty if the storage is");
+        Assumptions.assumeTrue(told != null, "this storage does not report its founding record");
+        assertEquals(Bytes.EMPTY, told, "foundingRecord: is empty for an empty storage");
         Started first = bench.start(place);
-        assertEquals(FOUNDING, first.storage().foundingRecord(), "foundingRecord: also while the storage is used");
+        assertEquals(
+                FOUNDING, first.storage().foundingRecord(), "foundingRecord: is available while the storage is open");
         List<StoredRecord> written = sequence(GROUP, 1, 3, 50);
         first.appendAndSync(written);
 
@@ -131,39 +134,40 @@ public abstract class DurableStorageContract extends DurableTrimContract {
         first.appendAndSync(sequence(GROUP, 4, 5, 50));
         first.storage().close();
 
-        assertEquals(anew, place.storage().foundingRecord(), "foundAnew: from the next open on it counts");
-        refused(() -> place.storage().open(NODE, FOUNDING), "foundAnew: from the next open on it counts");
+        assertEquals(anew, place.storage().foundingRecord(), "foundAnew: takes effect at the next open");
+        refused(() -> place.storage().open(NODE, FOUNDING), "foundAnew: takes effect at the next open");
         DurableStorage again = place.storage();
         DurableStorage.Identity identity = again.open(NODE, anew);
-        assertEquals(first.identity().storageId(), identity.storageId(), "foundAnew: the storage id stays");
-        assertEquals(2, identity.bootCount(), "foundAnew: all else stays");
-        assertSame(sequence(GROUP, 1, 5, 50), StorageBench.replay(again), "foundAnew: the records stay");
+        assertEquals(first.identity().storageId(), identity.storageId(), "foundAnew: keeps the storage id");
+        assertEquals(2, identity.bootCount(), "foundAnew: keeps the boot count");
+        assertSame(sequence(GROUP, 1, 5, 50), StorageBench.replay(again), "foundAnew: keeps the records");
         again.close();
     }
 
     @Test
-    void what_whoever_opens_it_must_be_able_to_read_is_known_before_the_records() throws Exception {
+    void the_stored_requirements_are_available_before_replay() throws Exception {
         StoragePlace place = newPlace();
         Started first = bench.start(place);
-        assertEquals(Bytes.EMPTY, first.storage().required(), "required: empty if nothing is");
+        assertEquals(Bytes.EMPTY, first.storage().required(), "required: is empty until require is called");
         first.appendAndSync(sequence(GROUP, 1, 3, 50));
 
         first.storage().require(Bytes.utf8("one"));
         first.storage().require(Bytes.utf8("two"));
         Bytes kept = first.storage().required();
-        Assumptions.assumeTrue(kept.length() > 0, "this storage keeps none");
+        Assumptions.assumeTrue(kept.length() > 0, "this storage does not store requirements");
         first.appendAndSync(sequence(GROUP, 4, 5, 50));
         first.storage().close();
 
         DurableStorage again = place.storage();
-        assertEquals(first.identity().storageId(), again.open(NODE, FOUNDING).storageId(), "require: all else stays");
-        assertEquals(Bytes.utf8("two"), again.required(), "require: the last counts, from the next open on");
-        assertSame(sequence(GROUP, 1, 5, 50), StorageBench.replay(again), "require: the records stay");
+        assertEquals(
+                first.identity().storageId(), again.open(NODE, FOUNDING).storageId(), "require: keeps the storage id");
+        assertEquals(Bytes.utf8("two"), again.required(), "require: the next open reports the last value");
+        assertSame(sequence(GROUP, 1, 5, 50), StorageBench.replay(again), "require: keeps the records");
         again.close();
     }
 
     @Test
-    void a_second_opener_is_refused_until_the_first_has_closed() throws Exception {
+    void a_second_open_is_rejected_until_the_first_is_closed() throws Exception {
         StoragePlace place = newPlace();
         Started first = bench.start(place);
         first.appendAndSync(sequence(GROUP, 1, 1, 10));
@@ -172,26 +176,31 @@ public abstract class DurableStorageContract extends DurableTrimContract {
         boolean itself = second == first.storage();
         if (!itself) {
             StorageException refusal =
-                    refused(() -> second.open(NODE, FOUNDING), "open: refused while the storage is in use");
-            assertEquals(Code.IN_USE, refusal.code(), "StorageException.code: of a storage that is in use");
+                    refused(() -> second.open(NODE, FOUNDING), "open: is rejected while the storage is in use");
+            assertEquals(Code.IN_USE, refusal.code(), "StorageException.code: is IN_USE if the storage is in use");
             second.close();
             DurableStorage third = place.storage();
-            refused(() -> third.open(NODE, FOUNDING), "close: of a storage that was refused, it releases nothing");
+            refused(
+                    () -> third.open(NODE, FOUNDING),
+                    "close: after a rejected open, does not release the current user's storage");
         } else {
             assertThrows(
-                    Exception.class, () -> second.open(NODE, FOUNDING), "open: refused while the storage is in use");
+                    Exception.class,
+                    () -> second.open(NODE, FOUNDING),
+                    "open: is rejected while the storage is in use");
         }
 
         first.appendAndSync(sequence(GROUP, 2, 2, 10));
         Started again = bench.restart(first, place);
-        assertSame(sequence(GROUP, 1, 2, 10), again.replayed(), "open: when it is refused, the user goes on working");
-        assertEquals(2, again.identity().bootCount(), "open: when it is refused, nothing was changed");
+        assertSame(
+                sequence(GROUP, 1, 2, 10), again.replayed(), "open: a rejected open does not disturb the current user");
+        assertEquals(2, again.identity().bootCount(), "open: a rejected open has no effect");
     }
 
     // ---- written records ----
 
     @Test
-    void records_come_back_as_they_were_written_in_the_order_in_which_they_were_appended() throws Exception {
+    void replay_returns_records_unchanged_in_append_order() throws Exception {
         StoragePlace place = newPlace();
         List<StoredRecord> written = new ArrayList<>();
         for (int kind : new int[] {1, 2, 127, 128, 255}) {
@@ -210,7 +219,7 @@ public abstract class DurableStorageContract extends DurableTrimContract {
     }
 
     @Test
-    void heads_and_bodies_of_any_size_come_back_one_after_the_other() throws Exception {
+    void replay_concatenates_heads_and_bodies_of_any_size() throws Exception {
         StoragePlace place = newPlace();
         List<StoredRecord> written = new ArrayList<>();
         Started first = bench.start(place);
@@ -228,12 +237,12 @@ public abstract class DurableStorageContract extends DurableTrimContract {
             first.storage().sync();
         }
 
-        String sentence = "RecordVisitor: the body is the head and the body that were appended, one after the other";
+        String sentence = "RecordVisitor: the body is the concatenation of the appended head and body";
         assertSame(written, bench.restart(first, place).replayed(), sentence);
     }
 
     @Test
-    void what_is_handed_over_is_only_read() throws Exception {
+    void the_storage_does_not_modify_the_callers_buffers() throws Exception {
         Started started = bench.start(newPlace());
         byte[] head = StoredRecord.of(GROUP, 1, 300).body().toArray();
         byte[] body = StoredRecord.of(GROUP, 2, 5_000).body().toArray();
@@ -243,24 +252,21 @@ public abstract class DurableStorageContract extends DurableTrimContract {
         }
         started.storage().sync();
 
-        assertEquals(
-                StoredRecord.of(GROUP, 1, 300).body(),
-                Bytes.wrap(head),
-                "append: the head is not the storage's to change");
+        assertEquals(StoredRecord.of(GROUP, 1, 300).body(), Bytes.wrap(head), "append: does not modify the head");
         assertEquals(
                 StoredRecord.of(GROUP, 2, 5_000).body(),
                 Bytes.wrap(body),
-                "append: the body is shared with the frames that carry it, and not the storage's to change");
-        assertEquals(Bytes.wrap(founding), FOUNDING, "open: the founding record is not the storage's to change");
+                "append: does not modify the body, which is shared with network frames");
+        assertEquals(Bytes.wrap(founding), FOUNDING, "open: does not modify the founding record");
     }
 
     @Test
-    void a_long_journal_comes_back_whole_after_each_of_several_lives() throws Exception {
+    void a_long_journal_is_complete_after_each_of_several_restarts() throws Exception {
         StoragePlace place = newPlace();
         List<StoredRecord> written = new ArrayList<>();
         Started started = bench.start(place);
         for (int life = 0; life < 4; life++) {
-            assertSame(written, started.replayed(), "replay: everything that was appended, oldest first");
+            assertSame(written, started.replayed(), "replay: visits all appended records, oldest first");
             for (int batch = 0; batch < 50; batch++) {
                 List<StoredRecord> records = sequence(GROUP, written.size() + 1, written.size() + 20, 200 + 7 * batch);
                 started.appendAndSync(records);
@@ -268,11 +274,11 @@ public abstract class DurableStorageContract extends DurableTrimContract {
             }
             started = bench.restart(started, place);
         }
-        assertSame(written, started.replayed(), "replay: everything that was appended, oldest first");
+        assertSame(written, started.replayed(), "replay: visits all appended records, oldest first");
     }
 
     @Test
-    void the_bodies_that_a_replay_hands_over_may_be_kept() throws Exception {
+    void bodies_from_a_replay_may_be_retained() throws Exception {
         StoragePlace place = newPlace();
         Started first = bench.start(place);
         List<StoredRecord> written = sequence(GROUP, 1, 200, 1_000);
@@ -281,11 +287,11 @@ public abstract class DurableStorageContract extends DurableTrimContract {
         again.appendAndSync(sequence(GROUP, 201, 400, 1_000));
         again.read(GROUP, 1, 400, Long.MAX_VALUE);
 
-        assertSame(written, again.replayed(), "RecordVisitor.body: may be kept");
+        assertSame(written, again.replayed(), "RecordVisitor.body: may be retained");
     }
 
     @Test
-    void what_a_visitor_throws_comes_out_of_the_replay() throws Exception {
+    void replay_propagates_a_visitors_exception() throws Exception {
         StoragePlace place = newPlace();
         Started first = bench.start(place);
         first.appendAndSync(sequence(GROUP, 1, 3, 10));
@@ -296,16 +302,16 @@ public abstract class DurableStorageContract extends DurableTrimContract {
                 () -> again.replay((group, kind, from, to, body) -> {
                     throw new IOException("a visitor of little wit");
                 }),
-                "RecordVisitor: what it throws if it cannot make sense of a record, the caller lets through");
+                "RecordVisitor: an exception for an invalid record is propagated");
         assertTrue(
                 thrown.toString().contains("a visitor of little wit"),
-                "RecordVisitor: what it throws, the caller lets through: its text is lost in " + thrown);
+                "RecordVisitor: its exception is propagated, but the message is missing from " + thrown);
     }
 
     // ---- durability ----
 
     @Test
-    void what_was_synced_is_there_after_a_close_and_the_rest_is_lost_from_the_end_only() throws Exception {
+    void close_keeps_synced_records_and_loses_only_a_suffix() throws Exception {
         StoragePlace place = newPlace();
         Started first = bench.start(place);
         List<StoredRecord> written = sequence(GROUP, 1, 40, 100);
@@ -313,13 +319,13 @@ public abstract class DurableStorageContract extends DurableTrimContract {
         first.append(written.subList(10, 40));
 
         List<StoredRecord> found = bench.restart(first, place).replayed();
-        assertPrefix(found, written, "replay: what was not synced may be lost, but only from the end");
+        assertPrefix(found, written, "replay: unsynced records may be lost, but only from the end");
         assertTrue(
-                found.size() >= 10, "sync: makes everything appended so far durable; lost were " + (10 - found.size()));
+                found.size() >= 10, "sync: makes all appended records durable; records lost: " + (10 - found.size()));
     }
 
     @Test
-    void what_was_synced_survives_a_crash_and_the_rest_is_lost_from_the_end_only() throws Exception {
+    void a_crash_keeps_synced_records_and_loses_only_a_suffix() throws Exception {
         for (int crash = 0; crash < CRASHES; crash++) {
             StoragePlace place = newPlace();
             Started started = bench.start(place);
@@ -336,23 +342,26 @@ public abstract class DurableStorageContract extends DurableTrimContract {
             long position = started.storage().durablePosition();
 
             Started after = bench.crash(started, place);
-            assertPrefix(after.replayed(), expected, "replay: a torn tail is cut, and nothing in front of it");
+            assertPrefix(after.replayed(), expected, "replay: truncates a torn tail and keeps all records before it");
             assertTrue(
                     after.replayed().size() >= synced,
-                    "sync: makes everything appended so far durable; " + synced + " records were synced, "
+                    "sync: makes all appended records durable; " + synced + " records were synced, "
                             + after.replayed().size() + " are left after a crash");
-            assertEquals(started.identity().storageId(), after.identity().storageId(), "Identity.storageId: survives");
-            assertEquals(2, after.identity().bootCount(), "Identity.bootCount: an open before a crash counts");
+            assertEquals(
+                    started.identity().storageId(),
+                    after.identity().storageId(),
+                    "Identity.storageId: survives a crash");
+            assertEquals(2, after.identity().bootCount(), "Identity.bootCount: includes an open that ended in a crash");
             assertTrue(
                     after.storage().durablePosition() >= position,
-                    "durablePosition: never falls, but did in a crash: " + position + " before, "
+                    "durablePosition: never decreases, but did in a crash: " + position + " before, "
                             + after.storage().durablePosition() + " after");
             after.storage().close();
         }
     }
 
     @Test
-    void what_a_replay_has_visited_survives_the_next_crash_and_new_records_follow_it() throws Exception {
+    void replayed_records_survive_the_next_crash_and_new_records_follow_them() throws Exception {
         for (int crash = 0; crash < CRASHES; crash++) {
             StoragePlace place = newPlace();
             Started started = bench.start(place);
@@ -360,20 +369,20 @@ public abstract class DurableStorageContract extends DurableTrimContract {
             Started second = bench.crash(started, place);
             List<StoredRecord> visited = second.replayed();
             Started third = bench.crash(second, place);
-            assertSame(visited, third.replayed(), "replay: everything that is visited is durable when it returns");
+            assertSame(visited, third.replayed(), "replay: all visited records are durable when it returns");
 
             List<StoredRecord> later = sequence(GROUP, 100, 103, 90);
             third.appendAndSync(later);
             List<StoredRecord> all = new ArrayList<>(visited);
             all.addAll(later);
             Started fourth = bench.crash(third, place);
-            assertSame(all, fourth.replayed(), "append: adds a record behind all earlier ones");
+            assertSame(all, fourth.replayed(), "append: adds a record after all earlier records");
             fourth.storage().close();
         }
     }
 
     @Test
-    void the_durable_position_never_falls_and_rises_with_what_is_synced() throws Exception {
+    void the_durable_position_never_decreases_and_advances_with_synced_records() throws Exception {
         StoragePlace place = newPlace();
         Started started = bench.start(place);
         long before = started.storage().durablePosition();
@@ -382,25 +391,23 @@ public abstract class DurableStorageContract extends DurableTrimContract {
                 started.append(sequence(GROUP, batch, batch, 3_000));
                 started.storage().sync();
                 long after = started.storage().durablePosition();
-                assertTrue(
-                        after > before,
-                        "durablePosition: the end of the durable journal rises with every record synced");
+                assertTrue(after > before, "durablePosition: advances with every synced record");
                 before = after;
                 started.storage().idle();
                 started.storage().sync();
-                assertTrue(started.storage().durablePosition() >= before, "durablePosition: never falls");
+                assertTrue(started.storage().durablePosition() >= before, "durablePosition: never decreases");
                 before = started.storage().durablePosition();
             }
             started = bench.restart(started, place);
             assertTrue(
                     started.storage().durablePosition() >= before,
-                    "durablePosition: never falls, in the next life neither");
+                    "durablePosition: never decreases, even across a restart");
             before = started.storage().durablePosition();
         }
     }
 
     @Test
-    void idle_adds_no_record_and_does_nothing_when_there_is_nothing_to_do() throws Exception {
+    void idle_adds_no_record_and_repeated_calls_do_not_write() throws Exception {
         StoragePlace place = newPlace();
         Started first = bench.start(place);
         List<StoredRecord> written = sequence(GROUP, 1, 10, 100);
@@ -412,14 +419,14 @@ public abstract class DurableStorageContract extends DurableTrimContract {
         for (int i = 0; i < 1_000; i++) {
             first.storage().idle();
         }
-        assertEquals(marked, first.storage().durablePosition(), "idle: cheap when there is nothing to do");
-        assertSame(written, bench.restart(first, place).replayed(), "idle: leaves a mark, and no record");
+        assertEquals(marked, first.storage().durablePosition(), "idle: does not write again if no record was appended");
+        assertSame(written, bench.restart(first, place).replayed(), "idle: may write a marker, but adds no record");
     }
 
     // ---- errors and closing ----
 
     @Test
-    void after_a_failure_every_call_throws_the_same_and_nothing_more_becomes_durable() throws Exception {
+    void after_a_failure_every_write_throws_the_same_error_and_no_record_becomes_durable() throws Exception {
         StoragePlace place = newPlace();
         Started started = bench.start(place);
         List<StoredRecord> durable = sequence(GROUP, 1, 5, 100);
@@ -429,9 +436,9 @@ public abstract class DurableStorageContract extends DurableTrimContract {
 
         StorageException failure = refused(
                 () -> started.appendAndSync(sequence(GROUP, 6, 6, 100)),
-                "sync: throws if what was appended could not be made durable");
+                "sync: throws if the appended records cannot be made durable");
         for (int i = 0; i < 3; i++) {
-            String sentence = "after an exception every later call throws the same: ";
+            String sentence = "after a failure every later call throws the same error: ";
             StoredRecord next = StoredRecord.of(GROUP, 7, 100);
             DurableStorage failed = started.storage();
             assertAlike(failure, refused(() -> next.appendTo(failed), sentence + "append"), sentence + "append");
@@ -440,13 +447,11 @@ public abstract class DurableStorageContract extends DurableTrimContract {
             assertAlike(failure, refused(() -> failed.trim(GROUP, 1, 0, 0), sentence + "trim"), sentence + "trim");
         }
         assertEquals(
-                position,
-                started.storage().durablePosition(),
-                "after an exception nothing that was not durable before may be taken for durable");
+                position, started.storage().durablePosition(), "after a failure the durable position does not advance");
         assertSame(
                 durable,
                 started.read(GROUP, 1, 100, Long.MAX_VALUE).found(),
-                "read: reads durable records, of a failed storage too");
+                "read: returns the durable records even after a failure");
     }
 
     private static void assertAlike(StorageException first, StorageException later, String sentence) {
@@ -455,7 +460,7 @@ public abstract class DurableStorageContract extends DurableTrimContract {
     }
 
     @Test
-    void close_may_be_called_at_any_time_and_again() throws Exception {
+    void close_may_be_called_at_any_time_and_repeatedly() throws Exception {
         StoragePlace place = newPlace();
         place.storage().close();
         Started first = bench.start(place);
@@ -463,11 +468,11 @@ public abstract class DurableStorageContract extends DurableTrimContract {
         first.storage().close();
         first.storage().close();
         Started again = bench.start(place);
-        assertSame(sequence(GROUP, 1, 1, 10), again.replayed(), "close: releases the storage, and nothing else");
+        assertSame(sequence(GROUP, 1, 1, 10), again.replayed(), "close: releases the storage and keeps its data");
     }
 
     @Test
-    void a_closed_storage_takes_nothing() throws Exception {
+    void a_closed_storage_rejects_all_calls() throws Exception {
         StoragePlace place = newPlace();
         Started first = bench.start(place);
         List<StoredRecord> written = sequence(GROUP, 1, 2, 10);
@@ -476,15 +481,15 @@ public abstract class DurableStorageContract extends DurableTrimContract {
         closed.close();
         StoredRecord late = StoredRecord.of(GROUP, 3, 10);
 
-        assertThrows(Exception.class, () -> late.appendTo(closed), "close: afterwards append is refused");
-        assertThrows(Exception.class, closed::sync, "close: afterwards sync is refused");
-        assertThrows(Exception.class, () -> first.read(GROUP, 1, 3, 100), "close: afterwards read is refused");
+        assertThrows(Exception.class, () -> late.appendTo(closed), "close: a later append is rejected");
+        assertThrows(Exception.class, closed::sync, "close: a later sync is rejected");
+        assertThrows(Exception.class, () -> first.read(GROUP, 1, 3, 100), "close: a later read is rejected");
         Started again = bench.start(place);
-        assertSame(written, again.replayed(), "close: nothing is written afterwards");
+        assertSame(written, again.replayed(), "close: no record is written afterwards");
     }
 
     @AfterEach
-    void close_what_was_opened() {
+    void close_all_storages() {
         bench.closeAll();
     }
 }

@@ -23,7 +23,8 @@ public abstract class DurableTrimContract extends DurableReadContract {
     DurableTrimContract() {}
 
     /**
-     * Returns the segment size, which is how much of a fully obsolete journal may remain. The default is 256 KiB.
+     * Returns the segment size, which limits how much of a fully obsolete journal may remain after a trim. The default
+     * is 256 KiB.
      *
      * @return the size in bytes
      */
@@ -31,7 +32,7 @@ public abstract class DurableTrimContract extends DurableReadContract {
         return 256 * 1024;
     }
 
-    /** Writes several segments for a group: one record per slot, plus one record per batch that touches no slot. */
+    /** Writes several segments for a group: one record per slot, plus one record per batch that belongs to no slot. */
     private List<StoredRecord> write(Started started, int group, long slotFrom) throws Exception {
         List<StoredRecord> written = new ArrayList<>();
         long batches = 4L * segmentBytesMax() / (RECORD_BYTES * BATCH_RECORDS) + 1;
@@ -47,7 +48,7 @@ public abstract class DurableTrimContract extends DurableReadContract {
         return written;
     }
 
-    /** Appends the records that touch no slot again. */
+    /** Appends the records that belong to no slot again, as a node does before a trim. */
     private static List<StoredRecord> restate(Started started, int group) throws Exception {
         List<StoredRecord> restated = List.of(
                 StoredRecord.of(group, 1, 60).over(0, 0),
@@ -70,7 +71,7 @@ public abstract class DurableTrimContract extends DurableReadContract {
                 left.add(rest.remove(0));
             }
         }
-        assertEquals(List.of(), rest, sentence + ": found, and never written, or not in this order");
+        assertEquals(List.of(), rest, sentence + ": these records were never written, or are out of order");
         assertSame(
                 written.stream().filter(needed).toList(),
                 left.stream().filter(needed).toList(),
@@ -78,7 +79,7 @@ public abstract class DurableTrimContract extends DurableReadContract {
     }
 
     @Test
-    void after_a_trim_everything_above_it_is_there_and_what_was_said_again() throws Exception {
+    void trim_keeps_later_slots_and_rewritten_records() throws Exception {
         StoragePlace place = newPlace();
         Started started = bench.start(place);
         List<StoredRecord> written = write(started, GROUP, 1);
@@ -97,12 +98,12 @@ public abstract class DurableTrimContract extends DurableReadContract {
                         written,
                         record -> record.slotTo() > upTo || restated.contains(record),
                         started.replayed(),
-                        "trim: only what touches slots up to the one given goes, and what was said again later");
+                        "trim: removes only records up to the given slot and records that were rewritten" + " later");
             }
             assertSame(
                     above,
                     started.read(GROUP, upTo + 1, last(above), Long.MAX_VALUE).found(),
-                    "read: after a trim, what is above it");
+                    "read: finds the slots after the trim point");
             List<StoredRecord> more = List.of(StoredRecord.of(GROUP, last(above) + 1, 100));
             started.appendAndSync(more);
             written.addAll(more);
@@ -111,7 +112,7 @@ public abstract class DurableTrimContract extends DurableReadContract {
     }
 
     @Test
-    void what_is_obsolete_goes_and_a_read_of_it_finds_nothing() throws Exception {
+    void trim_removes_obsolete_records_and_reads_do_not_find_them() throws Exception {
         StoragePlace place = newPlace();
         Started started = bench.start(place);
         List<StoredRecord> written = write(started, GROUP, 1);
@@ -122,20 +123,20 @@ public abstract class DurableTrimContract extends DurableReadContract {
 
         for (int life = 0; life < 2; life++) {
             Started.Read gone = started.read(GROUP, 1, 10, Long.MAX_VALUE);
-            assertSame(List.of(), gone.found(), "read: finds nothing where the journal was trimmed");
-            assertTrue(gone.readTo() < 1, "read: says so when it finds nothing, also where the journal was trimmed");
+            assertSame(List.of(), gone.found(), "read: finds no records in the trimmed range");
+            assertTrue(gone.readTo() < 1, "read: returns less than slotFrom in the trimmed range");
             started = bench.restart(started, place);
             long bytes = started.replayed().stream()
                     .mapToLong(record -> record.body().length())
                     .sum();
             assertTrue(
                     bytes <= 2L * segmentBytesMax(),
-                    "trim: whole segments go; " + bytes + " bytes of records are left of which none is needed");
+                    "trim: removes obsolete segments, but " + bytes + " bytes of obsolete records are left");
         }
     }
 
     @Test
-    void what_touches_no_slot_stays_until_it_was_said_again() throws Exception {
+    void a_record_without_a_slot_stays_until_it_is_rewritten() throws Exception {
         StoragePlace place = newPlace();
         Started started = bench.start(place);
         StoredRecord promise = StoredRecord.of(GROUP, 77, 90).over(0, 0);
@@ -148,14 +149,14 @@ public abstract class DurableTrimContract extends DurableReadContract {
         assertEquals(
                 promise,
                 started.replayed().get(0),
-                "trim: what touches no slot stays, unless it lies below the position");
+                "trim: keeps a record without a slot unless it lies before restatedFrom");
     }
 
     @Test
-    void the_position_does_not_fall_and_the_slot_is_kept() throws Exception {
+    void trim_persists_the_trim_point_and_does_not_lower_the_durable_position() throws Exception {
         StoragePlace place = newPlace();
         Started started = bench.start(place);
-        assertEquals(0, started.storage().trimmedUpTo(GROUP), "trimmedUpTo: 0 if there was no trim");
+        assertEquals(0, started.storage().trimmedUpTo(GROUP), "trimmedUpTo: is 0 before the first trim");
         List<StoredRecord> written = write(started, GROUP, 1);
         long position = started.storage().durablePosition();
         restate(started, GROUP);
@@ -165,22 +166,23 @@ public abstract class DurableTrimContract extends DurableReadContract {
         for (int life = 0; life < 3; life++) {
             DurableStorage storage = started.storage();
             assertEquals(
-                    last(written) - 5,
-                    storage.trimmedUpTo(GROUP),
-                    "trimmedUpTo: the highest that trim was called with");
-            assertEquals(0, storage.trimmedUpTo(OTHER_GROUP), "trimmedUpTo: of another group");
-            assertTrue(storage.durablePosition() >= position, "durablePosition: never falls, not by trimming either");
+                    last(written) - 5, storage.trimmedUpTo(GROUP), "trimmedUpTo: is the highest slot passed to trim");
+            assertEquals(0, storage.trimmedUpTo(OTHER_GROUP), "trimmedUpTo: is not affected by another group's trim");
+            assertTrue(storage.durablePosition() >= position, "durablePosition: never decreases, even after a trim");
             position = storage.durablePosition();
             storage.close();
             DurableStorage opened = bench.opened(place);
-            assertEquals(last(written) - 5, opened.trimmedUpTo(GROUP), "trimmedUpTo: known after open");
+            assertEquals(
+                    last(written) - 5,
+                    opened.trimmedUpTo(GROUP),
+                    "trimmedUpTo: is available after open, before replay");
             opened.close();
             started = bench.start(place);
         }
     }
 
     @Test
-    void the_last_bytes_stay_though_they_are_obsolete() throws Exception {
+    void trim_retains_keep_bytes_even_if_they_are_obsolete() throws Exception {
         for (long keepBytes : new long[] {Long.MAX_VALUE, 2L * segmentBytesMax()}) {
             StoragePlace place = newPlace();
             Started started = bench.start(place);
@@ -195,17 +197,17 @@ public abstract class DurableTrimContract extends DurableReadContract {
             }
             assertTrue(
                     found.size() == written.size() || bytes >= keepBytes,
-                    "trim: the last bytes of the journal stay in any case; of " + keepBytes + " at most " + bytes
-                            + " have");
+                    "trim: always retains the last keepBytes of the journal; requested " + keepBytes
+                            + ", retained at most " + bytes);
             assertSame(
                     written.subList(written.size() - found.size(), written.size()),
                     found,
-                    "trim: it is the last bytes of the journal that stay");
+                    "trim: the retained records are a suffix of the journal");
         }
     }
 
     @Test
-    void each_group_has_a_slot_of_its_own() throws Exception {
+    void each_group_has_its_own_trim_point() throws Exception {
         StoragePlace place = newPlace();
         Started started = bench.start(place);
         List<StoredRecord> other = write(started, OTHER_GROUP, 1);
@@ -219,9 +221,9 @@ public abstract class DurableTrimContract extends DurableReadContract {
                 started.replayed().stream()
                         .filter(record -> record.group() == OTHER_GROUP)
                         .toList(),
-                "trim: what was appended for another group stays");
-        assertEquals(Long.MAX_VALUE, started.storage().trimmedUpTo(GROUP), "trimmedUpTo: of each group");
-        assertEquals(0, started.storage().trimmedUpTo(OTHER_GROUP), "trimmedUpTo: of each group");
+                "trim: keeps the records of other groups");
+        assertEquals(Long.MAX_VALUE, started.storage().trimmedUpTo(GROUP), "trimmedUpTo: is separate for each group");
+        assertEquals(0, started.storage().trimmedUpTo(OTHER_GROUP), "trimmedUpTo: is separate for each group");
 
         started.storage().trim(OTHER_GROUP, last(other), started.storage().durablePosition(), 0);
         started = bench.restart(started, place);
@@ -230,11 +232,11 @@ public abstract class DurableTrimContract extends DurableReadContract {
                                 .mapToLong(record -> record.body().length())
                                 .sum()
                         <= 2L * segmentBytesMax(),
-                "trim: what no group needs goes");
+                "trim: removes the records that no group needs");
     }
 
     @Test
-    void what_was_appended_before_a_trim_survives_a_crash_behind_it() throws Exception {
+    void records_appended_before_a_trim_survive_a_crash_after_it() throws Exception {
         StoragePlace place = newPlace();
         Started started = bench.start(place);
         List<StoredRecord> written = write(started, GROUP, 1);
@@ -246,20 +248,22 @@ public abstract class DurableTrimContract extends DurableReadContract {
         Started after = bench.crash(started, place);
         assertTrue(
                 after.replayed().contains(restated),
-                "trim: what was appended before is durable before anything is gone");
-        assertEquals(last(written), after.storage().trimmedUpTo(GROUP), "trimmedUpTo: durable");
+                "trim: makes earlier appends durable before it removes any record");
+        assertEquals(last(written), after.storage().trimmedUpTo(GROUP), "trimmedUpTo: survives a crash");
     }
 
     @Test
-    void a_trim_up_to_where_the_journal_is_not_durable_is_refused() throws Exception {
+    void trim_rejects_a_position_that_is_not_durable() throws Exception {
         DurableStorage storage = bench.start(newPlace()).storage();
         assertThrows(
                 IllegalArgumentException.class,
                 () -> storage.trim(GROUP, 1, storage.durablePosition() + 1, 0),
-                "trim: restatedFrom is a durable position");
+                "trim: restatedFrom must be a durable position");
         assertThrows(
-                IllegalArgumentException.class, () -> storage.trim(GROUP, 1, 0, -1), "trim: how much stays at least");
-        assertEquals(0, storage.trimmedUpTo(GROUP), "trim: when it is refused, nothing was changed");
+                IllegalArgumentException.class,
+                () -> storage.trim(GROUP, 1, 0, -1),
+                "trim: keepBytes must not be negative");
+        assertEquals(0, storage.trimmedUpTo(GROUP), "trim: a rejected call has no effect");
     }
 
     // ---- trimming many groups in one call
@@ -270,7 +274,7 @@ public abstract class DurableTrimContract extends DurableReadContract {
     }
 
     @Test
-    void thousands_of_groups_are_trimmed_at_once_each_to_its_own_slot() throws Exception {
+    void one_call_trims_thousands_of_groups_each_to_its_own_slot() throws Exception {
         StoragePlace place = newPlace();
         Started started = bench.startForHost(place);
         List<StoredRecord> needed = new ArrayList<>();
@@ -285,15 +289,17 @@ public abstract class DurableTrimContract extends DurableReadContract {
         started.storage().trimGroups(List.of(new GroupTrim(OTHER_GROUP, 1, 0, 0)), 0);
 
         started = bench.restart(started, place);
-        assertSame(needed, started.replayed(), "trimGroups: what is above the slot of its group stays");
+        assertSame(needed, started.replayed(), "trimGroups: keeps the records after each group's trim point");
         for (GroupTrim trim : trims) {
             assertEquals(
-                    trim.upTo(), started.storage().trimmedUpTo(trim.group()), "trimmedUpTo: the highest of each group");
+                    trim.upTo(),
+                    started.storage().trimmedUpTo(trim.group()),
+                    "trimmedUpTo: is the highest trim point of each group");
         }
     }
 
     @Test
-    void a_group_whose_slots_were_copied_holds_nothing_before_the_copy() throws Exception {
+    void the_originals_of_copied_records_are_removed() throws Exception {
         StoragePlace place = newPlace();
         Started started = bench.startForHost(place);
         List<StoredRecord> votes = StoredRecord.sequence(OTHER_GROUP, 1, 3, 100);
@@ -306,13 +312,13 @@ public abstract class DurableTrimContract extends DurableReadContract {
                 .trimGroups(List.of(new GroupTrim(GROUP, upTo, from, 0), new GroupTrim(OTHER_GROUP, 0, from, from)), 0);
 
         started = bench.restart(started, place);
-        assertShort(started.replayed(), "trimGroups: what was copied goes");
-        assertEquals(0, started.storage().trimmedUpTo(OTHER_GROUP), "trimmedUpTo: a copy trims no slot");
+        assertShort(started.replayed(), "trimGroups: removes the originals of copied records");
+        assertEquals(0, started.storage().trimmedUpTo(OTHER_GROUP), "trimmedUpTo: is not advanced by copying records");
         assertTrue(started.read(OTHER_GROUP, 1, 3, Long.MAX_VALUE).found().containsAll(votes), "read: finds the copy");
     }
 
     @Test
-    void a_copy_stays_when_all_around_it_is_obsolete() throws Exception {
+    void a_copied_record_stays_when_the_records_around_it_are_obsolete() throws Exception {
         StoragePlace place = newPlace();
         Started started = bench.startForHost(place);
         restate(started, GROUP);
@@ -328,11 +334,11 @@ public abstract class DurableTrimContract extends DurableReadContract {
 
         assertTrue(
                 bench.restart(started, place).replayed().contains(copy),
-                "trimGroups: what lies behind the copiedFrom of its group stays");
+                "trimGroups: keeps a group's records after its copiedFrom");
     }
 
     @Test
-    void a_group_that_has_gone_is_known_as_such_while_any_record_of_it_is_left() throws Exception {
+    void a_removed_group_is_reported_as_gone_while_any_of_its_records_remain() throws Exception {
         StoragePlace place = newPlace();
         Started started = bench.startForHost(place);
         restate(started, OTHER_GROUP);
@@ -349,32 +355,32 @@ public abstract class DurableTrimContract extends DurableReadContract {
                 assertEquals(
                         GroupTrim.GONE,
                         started.storage().trimmedUpTo(left.group()),
-                        "trimmedUpTo: GONE as long as any record of the group is left");
+                        "trimmedUpTo: is GONE as long as any record of the group remains");
             }
         }
-        assertShort(started.replayed(), "trimGroups: a group that has gone holds nothing");
+        assertShort(started.replayed(), "trimGroups: removes the records of a removed group");
     }
 
     @Test
-    void the_bytes_to_keep_for_all_groups_replace_what_a_single_one_has_asked_for() throws Exception {
+    void keep_bytes_for_all_groups_replaces_the_value_of_a_single_group() throws Exception {
         StoragePlace place = newPlace();
         Started started = bench.startForHost(place);
         List<StoredRecord> written = write(started, GROUP, 1);
         long end = started.storage().durablePosition();
         started.storage().trimGroups(List.of(new GroupTrim(GROUP, last(written), end, end)), Long.MAX_VALUE);
         started = bench.restart(started, place);
-        assertSame(written, started.replayed(), "trimGroups: the last bytes of the journal stay in any case");
+        assertSame(written, started.replayed(), "trimGroups: always retains the last keepBytes of the journal");
 
         started.storage().trim(GROUP, last(written), end, Long.MAX_VALUE);
         started.storage().trimGroups(List.of(), 0);
 
         assertShort(
                 bench.restart(started, place).replayed(),
-                "trimGroups: keepBytes counts in place of what any group has said");
+                "trimGroups: keepBytes replaces the values that single groups passed to trim");
     }
 
     @Test
-    void a_trim_of_many_groups_survives_a_crash_with_what_was_appended_before() throws Exception {
+    void a_trim_of_many_groups_and_the_earlier_appends_survive_a_crash() throws Exception {
         StoragePlace place = newPlace();
         Started started = bench.startForHost(place);
         StoredRecord vote = StoredRecord.of(OTHER_GROUP, 2, 100);
@@ -391,12 +397,12 @@ public abstract class DurableTrimContract extends DurableReadContract {
                         0);
 
         Started after = bench.crash(started, place);
-        assertTrue(after.replayed().contains(vote), "trimGroups: a copy is durable before its original is gone");
-        assertEquals(1, after.storage().trimmedUpTo(OTHER_GROUP), "trimmedUpTo: durable");
+        assertTrue(after.replayed().contains(vote), "trimGroups: makes a copy durable before it removes the original");
+        assertEquals(1, after.storage().trimmedUpTo(OTHER_GROUP), "trimmedUpTo: survives a crash");
     }
 
     @Test
-    void a_trim_of_many_groups_is_refused_as_a_whole() throws Exception {
+    void one_invalid_entry_rejects_the_trim_of_all_groups() throws Exception {
         DurableStorage storage = bench.startForHost(newPlace()).storage();
         long beyond = storage.durablePosition() + 1;
         for (GroupTrim wrong : List.of(
@@ -408,12 +414,12 @@ public abstract class DurableTrimContract extends DurableReadContract {
             assertThrows(
                     IllegalArgumentException.class,
                     () -> storage.trimGroups(List.of(new GroupTrim(GROUP, 1, 0, 0), wrong), 0),
-                    "trimGroups: numbers are not negative, and positions durable: " + wrong);
+                    "trimGroups: numbers must not be negative, and positions must be durable: " + wrong);
         }
         assertThrows(
                 IllegalArgumentException.class,
                 () -> storage.trimGroups(List.of(), -1),
-                "trimGroups: how much stays at least");
-        assertEquals(0, storage.trimmedUpTo(GROUP), "trimGroups: when it is refused, nothing was changed");
+                "trimGroups: keepBytes must not be negative");
+        assertEquals(0, storage.trimmedUpTo(GROUP), "trimGroups: a rejected call has no effect");
     }
 }

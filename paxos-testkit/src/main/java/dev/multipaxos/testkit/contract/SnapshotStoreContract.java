@@ -98,10 +98,10 @@ public abstract class SnapshotStoreContract {
     }
 
     private static Reader opened(SnapshotStore store, SnapshotStore.@Nullable Id id) throws StorageException {
-        assertNotNull(id, "latest: a snapshot that was committed is there");
+        assertNotNull(id, "latest: returns a committed snapshot");
         Reader reader = store.open(Objects.requireNonNull(id));
-        assertNotNull(reader, "open: a snapshot that is there can be opened");
-        assertEquals(id, Objects.requireNonNull(reader).id(), "Reader.id: which it is");
+        assertNotNull(reader, "open: opens an existing snapshot");
+        assertEquals(id, Objects.requireNonNull(reader).id(), "Reader.id: is the id of the opened snapshot");
         return reader;
     }
 
@@ -110,24 +110,24 @@ public abstract class SnapshotStoreContract {
         Bytes part = reader.read(0, maxBytes);
         while (part.length() > 0) {
             all.writeBytes(part.toArray());
-            assertTrue(part.length() <= maxBytes, "Reader.read: at most so many bytes");
+            assertTrue(part.length() <= maxBytes, "Reader.read: returns at most maxBytes");
             assertTrue(
                     part.length() == maxBytes || all.size() == reader.id().bytes(),
-                    "Reader.read: fewer bytes come only at the end");
+                    "Reader.read: returns fewer bytes only at the end");
             part = reader.read(all.size(), maxBytes);
         }
         return all.toByteArray();
     }
 
     private static void assertContent(byte[] expected, byte[] found, String sentence) {
-        assertEquals(expected.length, found.length, sentence + ": its length");
-        assertEquals(-1, Arrays.mismatch(expected, found), sentence + ": the first byte that is wrong");
+        assertEquals(expected.length, found.length, sentence + ": length");
+        assertEquals(-1, Arrays.mismatch(expected, found), sentence + ": offset of the first wrong byte");
     }
 
     // ---- content ----
 
     @Test
-    void a_snapshot_of_any_size_comes_back_as_it_was_written_also_in_the_next_life() throws Exception {
+    void a_snapshot_of_any_size_is_read_back_unchanged_before_and_after_a_restart() throws Exception {
         StoragePlace place = newPlace();
         Started started = bench.start(place);
         long slot = 0;
@@ -140,23 +140,24 @@ public abstract class SnapshotStoreContract {
 
             SnapshotStore.Id id;
             try (Writer writer = written(store, GROUP, slot, content)) {
-                assertEquals(bytes, writer.position(), "Writer.position: how many bytes were written");
+                assertEquals(bytes, writer.position(), "Writer.position: is the number of bytes written");
                 id = writer.commit();
             }
             SnapshotStore.Id expected = new SnapshotStore.Id(GROUP, slot, bytes, (int) checksum.getValue());
-            assertEquals(expected, id, "Id: group, slot, length and CRC-32C of all bytes");
-            assertEquals(id, store.latest(GROUP), "Writer.commit: afterwards it is what latest says");
-            assertContent(content, read(store, id, 100_000), "Reader.read: what was written");
+            assertEquals(expected, id, "Id: consists of the group, the slot, the length and the CRC-32C of all bytes");
+            assertEquals(id, store.latest(GROUP), "Writer.commit: makes the snapshot the latest");
+            assertContent(content, read(store, id, 100_000), "Reader.read: returns the written bytes");
 
             started = bench.restart(started, place);
             store = started.storage().snapshots();
-            assertEquals(id, store.latest(GROUP), "Writer.commit: makes it durable");
-            assertContent(content, read(store, id, 1_000_003), "Reader.read: what was written, in the next life");
+            assertEquals(id, store.latest(GROUP), "Writer.commit: makes the snapshot durable");
+            assertContent(
+                    content, read(store, id, 1_000_003), "Reader.read: returns the written bytes after a restart");
         }
     }
 
     @Test
-    void it_is_read_from_any_place() throws Exception {
+    void a_snapshot_can_be_read_from_any_offset() throws Exception {
         SnapshotStore store = bench.start(newPlace()).storage().snapshots();
         byte[] content = content(1, 200_000);
         SnapshotStore.Id id = commit(store, GROUP, 1, content);
@@ -168,57 +169,69 @@ public abstract class SnapshotStoreContract {
                 assertContent(
                         Arrays.copyOfRange(content, from, Math.min(from + maxBytes, content.length)),
                         reader.read(from, maxBytes).toArray(),
-                        "Reader.read: bytes from " + from + ", at most " + maxBytes);
+                        "Reader.read: returns the bytes at offset " + from + " with maxBytes " + maxBytes);
             }
-            assertEquals(0, reader.read(content.length, 10).length(), "Reader.read: empty at the end");
-            assertEquals(0, reader.read(content.length + 100_000L, 10).length(), "Reader.read: empty behind the end");
+            assertEquals(0, reader.read(content.length, 10).length(), "Reader.read: returns no bytes at the end");
+            assertEquals(
+                    0,
+                    reader.read(content.length + 100_000L, 10).length(),
+                    "Reader.read: returns no bytes past the end");
             SnapshotStore.verify(reader);
         }
     }
 
     @Test
-    void what_another_storage_writes_of_the_same_bytes_has_the_same_id() throws Exception {
+    void the_same_content_has_the_same_id_in_another_storage() throws Exception {
         byte[] content = content(1, 100_000);
         assertEquals(
                 commit(bench.start(newPlace()).storage().snapshots(), GROUP, 77, content),
                 commit(bench.start(newPlace()).storage().snapshots(), GROUP, 77, content),
-                "Id: says what is in a snapshot, not where it is, so that a copy is known to be one");
+                "Id: depends on the content and not on the location, so that a copy can be recognized");
     }
 
     // ---- visibility and lifetime ----
 
     @Test
-    void there_is_none_before_the_first_is_committed() throws Exception {
+    void a_snapshot_is_not_visible_before_commit() throws Exception {
         SnapshotStore store = bench.start(newPlace()).storage().snapshots();
-        assertNull(store.latest(GROUP), "latest: null if there is none");
+        assertNull(store.latest(GROUP), "latest: returns null if there is no snapshot");
         try (Writer writer = written(store, GROUP, 5, content(5, 100_000))) {
-            assertNull(store.latest(GROUP), "Writer: it does not exist before commit");
-            assertEquals(100_000, writer.position(), "Writer.position: how many bytes were written");
+            assertNull(store.latest(GROUP), "Writer: the snapshot is not visible before commit");
+            assertEquals(100_000, writer.position(), "Writer.position: is the number of bytes written");
         }
-        assertNull(store.latest(GROUP), "Writer.close: forgets it, unless it was committed");
-        assertNull(store.open(new SnapshotStore.Id(GROUP, 5, 100_000, 0)), "open: null if it is not there");
+        assertNull(store.latest(GROUP), "Writer.close: discards an uncommitted snapshot");
+        assertNull(
+                store.open(new SnapshotStore.Id(GROUP, 5, 100_000, 0)),
+                "open: returns null if the snapshot does not exist");
     }
 
     @Test
-    void one_that_is_given_up_leaves_the_older_one() throws Exception {
+    void an_abandoned_write_keeps_the_older_snapshot() throws Exception {
         StoragePlace place = newPlace();
         Started started = bench.start(place);
         byte[] content = content(5, 70_000);
         SnapshotStore.Id id = commit(started.storage().snapshots(), GROUP, 5, content);
         written(started.storage().snapshots(), GROUP, 9, content(9, 70_000)).close();
         Writer open = written(started.storage().snapshots(), GROUP, 10, content(10, 70_000));
-        assertEquals(id, started.storage().snapshots().latest(GROUP), "Writer.close: forgets it");
+        assertEquals(id, started.storage().snapshots().latest(GROUP), "Writer.close: discards an uncommitted snapshot");
 
         started = bench.restart(started, place);
-        assertEquals(id, started.storage().snapshots().latest(GROUP), "Writer: not committed, it does not exist");
-        assertContent(content, read(started.storage().snapshots(), id, 10_000), "Reader.read: what was written");
-        refused(open::commit, "close: of the storage, nothing is taken afterwards");
+        assertEquals(
+                id,
+                started.storage().snapshots().latest(GROUP),
+                "Writer: an uncommitted snapshot does not survive a restart");
+        assertContent(
+                content, read(started.storage().snapshots(), id, 10_000), "Reader.read: returns the written bytes");
+        refused(open::commit, "close: a commit is rejected after the storage is closed");
         open.close();
-        assertEquals(id, started.storage().snapshots().latest(GROUP), "Writer: of an earlier life, it does nothing");
+        assertEquals(
+                id,
+                started.storage().snapshots().latest(GROUP),
+                "Writer: a writer from before a restart has no effect");
     }
 
     @Test
-    void the_newest_of_each_group_is_the_latest() throws Exception {
+    void latest_returns_the_newest_snapshot_of_each_group() throws Exception {
         StoragePlace place = newPlace();
         Started started = bench.start(place);
         SnapshotStore store = started.storage().snapshots();
@@ -227,19 +240,20 @@ public abstract class SnapshotStoreContract {
         SnapshotStore.Id newer = commit(store, GROUP, 1_000_000, content(6, 3_000));
         SnapshotStore.Id late = commit(store, GROUP, 7, content(7, 4_000));
         assertNotEquals(newer, late);
-        assertEquals(newer, store.latest(GROUP), "latest: the newest, by its slot");
-        assertEquals(other, store.latest(OTHER_GROUP), "latest: each group has its own");
+        assertEquals(newer, store.latest(GROUP), "latest: returns the snapshot with the highest slot");
+        assertEquals(other, store.latest(OTHER_GROUP), "latest: is separate for each group");
         SnapshotStore.Id again = commit(store, GROUP, 1_000_000, content(8, 5_000));
-        assertEquals(again, store.latest(GROUP), "Writer.commit: of two of the same slot the later one is the newer");
+        assertEquals(
+                again, store.latest(GROUP), "Writer.commit: of two snapshots for the same slot, the later one wins");
 
         store = bench.restart(started, place).storage().snapshots();
-        assertEquals(again, store.latest(GROUP), "latest: the newest, in the next life");
-        assertEquals(other, store.latest(OTHER_GROUP), "latest: each group has its own, in the next life");
-        assertContent(content(4, 2_000), read(store, other, 999), "Reader.read: what was written");
+        assertEquals(again, store.latest(GROUP), "latest: returns the newest snapshot after a restart");
+        assertEquals(other, store.latest(OTHER_GROUP), "latest: is separate for each group after a restart");
+        assertContent(content(4, 2_000), read(store, other, 999), "Reader.read: returns the written bytes");
     }
 
     @Test
-    void one_that_is_being_read_stays_until_nobody_reads_it() throws Exception {
+    void a_superseded_snapshot_stays_until_its_last_reader_closes() throws Exception {
         SnapshotStore store = bench.start(newPlace()).storage().snapshots();
         byte[] content = content(5, 200_000);
         SnapshotStore.Id old = commit(store, GROUP, 5, content);
@@ -247,18 +261,18 @@ public abstract class SnapshotStoreContract {
         Reader second = opened(store, old);
         SnapshotStore.Id next = commit(store, GROUP, 6, content(6, 100));
 
-        assertEquals(next, store.latest(GROUP), "Writer.commit: afterwards it is what latest says");
-        assertContent(content, read(first, 50_000), "Reader: a snapshot stays while it is open");
+        assertEquals(next, store.latest(GROUP), "Writer.commit: makes the snapshot the latest");
+        assertContent(content, read(first, 50_000), "Reader: a snapshot is kept while it is open");
         first.close();
         first.close();
-        assertContent(content, read(second, 50_000), "Reader: a snapshot stays while it is open by anybody");
+        assertContent(content, read(second, 50_000), "Reader: a snapshot is kept while any of its readers is open");
         second.close();
-        assertNull(store.open(old), "Writer.commit: older ones go as soon as nobody reads them");
-        assertEquals(next, store.latest(GROUP), "Reader.close: takes only the old one away");
+        assertNull(store.open(old), "Writer.commit: older snapshots are removed when their last reader closes");
+        assertEquals(next, store.latest(GROUP), "Reader.close: removes only the superseded snapshot");
     }
 
     @Test
-    void several_are_written_and_read_at_the_same_time() throws Exception {
+    void several_snapshots_are_written_and_read_concurrently() throws Exception {
         SnapshotStore store = bench.start(newPlace()).storage().snapshots();
         ExecutorService threads = Executors.newFixedThreadPool(3);
         try {
@@ -269,7 +283,7 @@ public abstract class SnapshotStoreContract {
                     for (int slot = 1; slot <= 10; slot++) {
                         byte[] content = content(100L * mine + slot, 30_000 * slot);
                         SnapshotStore.Id id = commit(store, mine, slot, content);
-                        assertContent(content, read(store, id, 65_536), "SnapshotStore: used by any threads");
+                        assertContent(content, read(store, id, 65_536), "SnapshotStore: is thread-safe");
                     }
                     return null;
                 };
@@ -286,7 +300,7 @@ public abstract class SnapshotStoreContract {
     // ---- failures ----
 
     @Test
-    void a_crash_leaves_the_old_one_or_the_new_one_whole() throws Exception {
+    void a_crash_leaves_the_old_or_the_new_snapshot_intact() throws Exception {
         for (int crash = 0; crash < CRASHES; crash++) {
             StoragePlace place = newPlace();
             Started started = bench.start(place);
@@ -298,14 +312,19 @@ public abstract class SnapshotStoreContract {
 
             started = bench.crash(started, place);
             assertEquals(
-                    id, started.storage().snapshots().latest(GROUP), "Writer.commit: makes it durable, name and all");
-            assertContent(content, read(started.storage().snapshots(), id, 65_536), "Writer.commit: makes it durable");
+                    id,
+                    started.storage().snapshots().latest(GROUP),
+                    "Writer.commit: makes the snapshot and its name durable");
+            assertContent(
+                    content,
+                    read(started.storage().snapshots(), id, 65_536),
+                    "Writer.commit: makes the snapshot durable");
             started.storage().close();
         }
     }
 
     @Test
-    void a_failure_concerns_this_snapshot_alone() throws Exception {
+    void a_write_failure_affects_only_that_snapshot() throws Exception {
         StoragePlace place = newPlace();
         Started started = bench.start(place);
         DurableStorage storage = started.storage();
@@ -314,20 +333,21 @@ public abstract class SnapshotStoreContract {
         place.failNextSnapshot();
 
         StorageException failure = refused(
-                () -> commit(store, GROUP, 6, content(6, 100_000)), "Writer: throws if it could not be written");
-        assertEquals(Code.IO_FAILED, failure.code(), "StorageException.code: of a snapshot that was not written");
-        assertEquals(old, store.latest(GROUP), "SnapshotStore: after a failure the older snapshot goes on");
+                () -> commit(store, GROUP, 6, content(6, 100_000)), "Writer: throws if the snapshot cannot be written");
+        assertEquals(
+                Code.IO_FAILED, failure.code(), "StorageException.code: is IO_FAILED if a snapshot cannot be written");
+        assertEquals(old, store.latest(GROUP), "SnapshotStore: the older snapshot is still the latest after a failure");
         started.appendAndSync(sequence(GROUP, 1, 3, 50));
         SnapshotStore.Id next = commit(store, GROUP, 7, content(7, 100_000));
-        assertEquals(next, store.latest(GROUP), "SnapshotStore: a failure does not concern the next snapshot");
+        assertEquals(next, store.latest(GROUP), "SnapshotStore: a failure does not affect the next snapshot");
         Started again = bench.restart(started, place);
         StoredRecord.assertSame(
-                sequence(GROUP, 1, 3, 50), again.replayed(), "SnapshotStore: after a failure the journal goes on");
-        assertEquals(next, again.storage().snapshots().latest(GROUP), "Writer.commit: makes it durable");
+                sequence(GROUP, 1, 3, 50), again.replayed(), "SnapshotStore: a failure does not affect the journal");
+        assertEquals(next, again.storage().snapshots().latest(GROUP), "Writer.commit: makes the snapshot durable");
     }
 
     @Test
-    void one_that_is_damaged_is_not_read_and_then_not_the_latest_any_more() throws Exception {
+    void a_corrupt_snapshot_fails_verification_and_is_no_longer_the_latest() throws Exception {
         StoragePlace place = newPlace();
         Started started = bench.start(place);
         SnapshotStore store = started.storage().snapshots();
@@ -337,69 +357,74 @@ public abstract class SnapshotStoreContract {
 
         try (Reader reader = opened(store, id)) {
             StorageException found =
-                    refused(() -> SnapshotStore.verify(reader), "verify: throws if it is not what was written");
-            assertEquals(Code.DAMAGED, found.code(), "StorageException.code: of bytes that are not what was written");
+                    refused(() -> SnapshotStore.verify(reader), "verify: throws if the snapshot is corrupt");
+            assertEquals(Code.DAMAGED, found.code(), "StorageException.code: is DAMAGED for corrupt content");
         }
-        StorageException none = refused(() -> store.latest(GROUP), "latest: throws if there are only damaged ones");
-        assertEquals(Code.DAMAGED, none.code(), "StorageException.code: if there is a snapshot, but none whole");
-        assertContent(content(6, 200_000), read(store, other, 65_536), "Reader.read: of another group");
+        StorageException none = refused(() -> store.latest(GROUP), "latest: throws if all snapshots are corrupt");
+        assertEquals(Code.DAMAGED, none.code(), "StorageException.code: is DAMAGED if all snapshots are corrupt");
+        assertContent(
+                content(6, 200_000),
+                read(store, other, 65_536),
+                "Reader.read: is not affected by corruption in another group");
 
         SnapshotStore.Id lower = commit(store, GROUP, 4, content(4, 100));
-        assertEquals(lower, store.latest(GROUP), "latest: the newest that is whole");
+        assertEquals(lower, store.latest(GROUP), "latest: returns the newest intact snapshot");
         SnapshotStore.Id again = commit(store, GROUP, 5, content(7, 100));
         assertEquals(
                 again,
                 bench.restart(started, place).storage().snapshots().latest(GROUP),
-                "Writer.commit: takes the damaged one of its slot away");
+                "Writer.commit: replaces a corrupt snapshot of the same slot");
     }
 
     @Test
-    void one_that_cannot_be_read_for_a_while_stays_and_is_the_latest_again_when_it_can() throws Exception {
+    void a_temporarily_unreadable_snapshot_is_kept_and_becomes_the_latest_again() throws Exception {
         StoragePlace place = newPlace();
         Started started = bench.start(place);
         SnapshotStore store = started.storage().snapshots();
         byte[] content = content(5, 200_000);
         SnapshotStore.Id id = commit(store, GROUP, 5, content);
-        assertNull(store.readAgain(GROUP), "readAgain: null if there is none to be tried");
+        assertNull(store.readAgain(GROUP), "readAgain: returns null if there is no snapshot to retry");
         try (Reader reader = opened(store, id)) {
             place.failSnapshotReads(true);
-            StorageException unread = refused(() -> SnapshotStore.verify(reader), "Reader.read: throws if it fails");
+            StorageException unread =
+                    refused(() -> SnapshotStore.verify(reader), "Reader.read: throws on an I/O error");
             assertEquals(
-                    Code.IO_FAILED, unread.code(), "StorageException.code: a read that fails says nothing of damage");
+                    Code.IO_FAILED, unread.code(), "StorageException.code: a failed read is IO_FAILED, not DAMAGED");
         }
-        StorageException none = refused(() -> store.latest(GROUP), "latest: throws if the newest cannot be read");
-        assertEquals(Code.IO_FAILED, none.code(), "StorageException.code: of one that cannot be read");
+        StorageException none =
+                refused(() -> store.latest(GROUP), "latest: throws if the newest snapshot is unreadable");
+        assertEquals(Code.IO_FAILED, none.code(), "StorageException.code: is IO_FAILED for an unreadable snapshot");
 
         place.failSnapshotReads(false);
         SnapshotStore.Id older = commit(store, GROUP, 4, content(4, 100));
-        assertEquals(older, store.latest(GROUP), "latest: passes over what could not be read until it was tried again");
-        assertEquals(id, store.readAgain(GROUP), "readAgain: the newest that can be read again");
-        assertEquals(id, store.latest(GROUP), "latest: it is whole as ever");
-        assertContent(content, read(store, id, 65_536), "Reader.read: what was written");
-        assertNull(store.readAgain(GROUP), "readAgain: null if there is none to be tried any more");
+        assertEquals(older, store.latest(GROUP), "latest: skips an unreadable snapshot until readAgain has retried it");
+        assertEquals(id, store.readAgain(GROUP), "readAgain: returns the newest snapshot that is readable again");
+        assertEquals(id, store.latest(GROUP), "latest: returns a snapshot that is readable again");
+        assertContent(content, read(store, id, 65_536), "Reader.read: returns the written bytes");
+        assertNull(store.readAgain(GROUP), "readAgain: returns null if no snapshot is left to retry");
         assertEquals(
                 id,
                 bench.restart(started, place).storage().snapshots().latest(GROUP),
-                "SnapshotStore: one that cannot be read for a while is not removed for an older one");
+                "SnapshotStore: an older snapshot does not replace a temporarily unreadable snapshot");
     }
 
     @Test
-    void a_later_one_takes_the_place_of_one_that_cannot_be_read() throws Exception {
+    void a_later_snapshot_replaces_an_unreadable_snapshot() throws Exception {
         StoragePlace place = newPlace();
         SnapshotStore store = bench.start(place).storage().snapshots();
         SnapshotStore.Id id = commit(store, GROUP, 5, content(5, 100_000));
         try (Reader reader = opened(store, id)) {
             place.failSnapshotReads(true);
-            refused(() -> SnapshotStore.verify(reader), "Reader.read: throws if it fails");
+            refused(() -> SnapshotStore.verify(reader), "Reader.read: throws on an I/O error");
         }
         place.failSnapshotReads(false);
         SnapshotStore.Id next = commit(store, GROUP, 6, content(6, 100));
-        assertEquals(next, store.latest(GROUP), "Writer.commit: afterwards it is what latest says");
-        assertNull(store.readAgain(GROUP), "Writer.commit: older ones go, those that could not be read too");
+        assertEquals(next, store.latest(GROUP), "Writer.commit: makes the snapshot the latest");
+        assertNull(store.readAgain(GROUP), "Writer.commit: removes older snapshots, including unreadable ones");
     }
 
     @Test
-    void a_closed_storage_takes_and_reads_no_snapshot() throws Exception {
+    void a_closed_storage_rejects_snapshot_reads_and_writes() throws Exception {
         Started started = bench.start(newPlace());
         SnapshotStore store = started.storage().snapshots();
         SnapshotStore.Id id = commit(store, GROUP, 5, content(5, 200_000));
@@ -407,18 +432,18 @@ public abstract class SnapshotStoreContract {
         Writer writer = written(store, GROUP, 6, content(6, 200_000));
         started.storage().close();
 
-        refused(() -> writer.write(new byte[100_000], 0, 100_000), "close: nothing is taken any more");
-        refused(() -> reader.read(0, 10), "close: nothing is read any more");
-        refused(() -> store.create(GROUP, 7), "close: nothing is taken any more");
-        refused(() -> store.latest(GROUP), "close: nothing is read any more");
-        refused(() -> store.readAgain(GROUP), "close: nothing is read any more");
-        refused(() -> store.open(id), "close: nothing is read any more");
+        refused(() -> writer.write(new byte[100_000], 0, 100_000), "close: later writes are rejected");
+        refused(() -> reader.read(0, 10), "close: later reads are rejected");
+        refused(() -> store.create(GROUP, 7), "close: later writes are rejected");
+        refused(() -> store.latest(GROUP), "close: later reads are rejected");
+        refused(() -> store.readAgain(GROUP), "close: later reads are rejected");
+        refused(() -> store.open(id), "close: later reads are rejected");
         writer.close();
         reader.close();
     }
 
     @Test
-    void the_snapshots_of_a_group_that_has_left_go_and_no_others() throws Exception {
+    void remove_deletes_only_the_snapshots_of_the_given_group() throws Exception {
         StoragePlace place = newPlace();
         Started started = bench.startForHost(place);
         SnapshotStore store = started.storage().snapshots();
@@ -431,21 +456,21 @@ public abstract class SnapshotStoreContract {
         store.remove(GROUP);
         store.remove(GROUP);
 
-        assertNull(store.open(id), "remove: a snapshot that is deleted cannot be opened");
+        assertNull(store.open(id), "remove: a deleted snapshot cannot be opened");
         store = bench.restart(started, place).storage().snapshots();
         assertNull(store.latest(GROUP), "remove: deletes all snapshots of the group");
-        assertNull(store.onTrial(GROUP), "remove: deletes the snapshot on trial, too");
-        assertEquals(other, store.latest(OTHER_GROUP), "remove: those of other groups stay");
+        assertNull(store.onTrial(GROUP), "remove: also deletes the unverified snapshot");
+        assertEquals(other, store.latest(OTHER_GROUP), "remove: keeps the snapshots of other groups");
     }
 
     @Test
-    void a_snapshot_that_is_being_read_when_its_group_leaves_goes_with_its_reader() throws Exception {
+    void remove_keeps_an_open_snapshot_until_its_reader_closes() throws Exception {
         SnapshotStore store = bench.startForHost(newPlace()).storage().snapshots();
         byte[] content = content(5, 200_000);
         try (Reader reader = opened(store, commit(store, GROUP, 5, content))) {
             store.remove(GROUP);
-            assertTrue(Arrays.equals(content, read(reader, 50_000)), "remove: what is being read stays whole");
+            assertTrue(Arrays.equals(content, read(reader, 50_000)), "remove: an open snapshot stays readable");
         }
-        assertNull(store.latest(GROUP), "remove: a snapshot goes when its last reader closes it");
+        assertNull(store.latest(GROUP), "remove: an open snapshot is deleted when its last reader closes");
     }
 }

@@ -55,7 +55,7 @@ final class StorageBench {
     /** Starts a storage, and aborts the test if the storage does not support many groups. */
     Started startForHost(StoragePlace place) throws Exception {
         Started started = start(place);
-        assumeTrue(started.storage().trimsGroups(), "this storage does not trim many groups at once");
+        assumeTrue(started.storage().trimsGroups(), "this storage does not support trimGroups");
         return started;
     }
 
@@ -76,7 +76,8 @@ final class StorageBench {
     /** Simulates a power loss and starts a new storage. The old one is not closed, as if its process had died. */
     Started crash(Started before, StoragePlace place) throws Exception {
         place.crash();
-        opened.remove(before.storage()); // only after the crash: if the test aborts there, the storage is still closed
+        // Remove it only after the crash, so that it is still closed if the crash aborts the test.
+        opened.remove(before.storage());
         return start(place);
     }
 
@@ -91,7 +92,7 @@ final class StorageBench {
         String message = refusal.getMessage();
         assertFalse(
                 message == null || message.equals(refusal.code() + ": "),
-                "StorageException: the message says which file, what is wrong and what to do");
+                "StorageException: the message names the file, the problem and the remedy");
         return refusal;
     }
 

@@ -7,7 +7,8 @@ import org.junit.jupiter.api.Assumptions;
 @FunctionalInterface
 public interface StoragePlace {
     /**
-     * Creates a storage over the data in this location, or returns the storage that is itself the location.
+     * Creates a storage over the data in this location. An in-memory storage, which holds its own data, may be returned
+     * again on every call.
      *
      * @return a storage, not opened by this call
      * @throws Exception if it cannot be created
@@ -20,7 +21,7 @@ public interface StoragePlace {
      * @throws Exception if the fault cannot be injected
      */
     default void crash() throws Exception {
-        Assumptions.abort("this place cannot lose its power");
+        Assumptions.abort("this location cannot simulate a power loss");
     }
 
     /**
@@ -30,7 +31,7 @@ public interface StoragePlace {
      * @throws Exception if the fault cannot be injected
      */
     default void breakDevice() throws Exception {
-        Assumptions.abort("this place has no device that can be made to fail");
+        Assumptions.abort("this location cannot simulate a device failure");
     }
 
     /**
@@ -39,7 +40,7 @@ public interface StoragePlace {
      * @throws Exception if the fault cannot be injected
      */
     default void failNextSnapshot() throws Exception {
-        Assumptions.abort("this place has no snapshots that can be made to fail");
+        Assumptions.abort("this location cannot simulate a failed snapshot write");
     }
 
     /**
@@ -49,7 +50,7 @@ public interface StoragePlace {
      * @throws Exception if the fault cannot be injected
      */
     default void failSnapshotReads(boolean fail) throws Exception {
-        Assumptions.abort("this place has no snapshots that can be made unreadable for a while");
+        Assumptions.abort("this location cannot simulate failed snapshot reads");
     }
 
     /**
@@ -59,6 +60,6 @@ public interface StoragePlace {
      * @throws Exception if the fault cannot be injected
      */
     default void damageSnapshot(int group) throws Exception {
-        Assumptions.abort("this place has no snapshots that can be damaged");
+        Assumptions.abort("this location cannot simulate snapshot corruption");
     }
 }

@@ -73,7 +73,7 @@ record StoredRecord(int group, int kind, long slotFrom, long slotTo, Bytes body)
     static void assertPrefix(List<StoredRecord> found, List<StoredRecord> appended, String sentence) {
         for (int i = 0; i < found.size(); i++) {
             if (i >= appended.size()) {
-                fail(sentence + ": record " + i + " was never appended, or not so often: " + found.get(i));
+                fail(sentence + ": record " + i + " was never appended, or is a duplicate: " + found.get(i));
             }
             if (!found.get(i).equals(appended.get(i))) {
                 fail(sentence + ": record " + i + " is " + found.get(i) + " instead of " + appended.get(i));

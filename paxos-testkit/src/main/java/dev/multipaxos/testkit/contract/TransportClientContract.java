@@ -33,7 +33,8 @@ import org.junit.jupiter.api.Timeout;
 public abstract class TransportClientContract {
 
     /**
-     * The maximum number of bytes queued for a peer or client that does not read. More counts as unbounded memory use.
+     * The maximum number of bytes that a transport may queue for a peer or client that does not read. The tests treat a
+     * longer queue as unbounded memory use.
      */
     static final long QUEUED_BYTES_MAX = 256L << 20;
 
@@ -113,7 +114,7 @@ public abstract class TransportClientContract {
      * @throws Exception if the client cannot connect
      */
     protected TransportClient dialAsClient(int port, Bytes hello, Consumer<Bytes> frames) throws Exception {
-        return Assumptions.abort("no client speaks to this transport: dialAsClient is not overridden");
+        return Assumptions.abort("client tests are skipped because dialAsClient is not overridden");
     }
 
     /**
@@ -158,14 +159,14 @@ public abstract class TransportClientContract {
         int before = node.count(GREETED, 0);
         TransportClient client = dialAsClient(node.port(), ContractNode.greeting(0), frames);
         clients.add(client);
-        node.await("onHello: judges a client's first frame", () -> node.count(GREETED, 0) > before);
+        node.await("onHello: is called with a client's first frame", () -> node.count(GREETED, 0) > before);
         return client;
     }
 
     /** Returns the id of the connection on which the given frame arrived. */
     static long connectionOf(ContractNode node, Bytes frame) {
         node.await(
-                "onClient: a frame from a client that was admitted",
+                "onClient: receives a frame from an admitted client",
                 () -> !find(node, frame).isEmpty());
         return find(node, frame).get(0).who();
     }
@@ -175,7 +176,7 @@ public abstract class TransportClientContract {
     }
 
     @AfterEach
-    void close_what_was_started() throws Exception {
+    void close_all_clients_and_nodes() throws Exception {
         for (TransportClient client : clients) {
             client.close();
         }
@@ -186,7 +187,7 @@ public abstract class TransportClientContract {
     // ---- clients
 
     @Test
-    void a_client_is_heard_and_answered() throws Exception {
+    void a_client_sends_frames_and_receives_responses() throws Exception {
         ContractNode node = started(1);
         BlockingQueue<Bytes> answers = new LinkedBlockingQueue<>();
         TransportClient client = client(node, answers::add);
@@ -197,7 +198,7 @@ public abstract class TransportClientContract {
             client.send(question);
         }
         long connection = connectionOf(node, questions.get(0));
-        node.await("onClient: every frame of a client", () -> node.count(CLIENT, connection) == 50);
+        node.await("onClient: receives every frame from a client", () -> node.count(CLIENT, connection) == 50);
         assertEquals(questions, node.frames(CLIENT, connection), "onClient: frames arrive unchanged and in order");
 
         Bytes largest = StoredRecord.of(1, 99, frameBytesMax()).body();
@@ -205,13 +206,13 @@ public abstract class TransportClientContract {
         assertTrue(node.transport.sendToClient(
                 connection, largest.slice(0, 10), largest.slice(10, largest.length() - 10)));
         node.transport.flush();
-        String sentence = "sendToClient: the head and the body that were sent, one after the other";
+        String sentence = "sendToClient: the client receives the concatenation of head and body";
         assertEquals(Bytes.utf8("head, body"), answers.poll(patience().toMillis(), TimeUnit.MILLISECONDS), sentence);
         assertEquals(largest, answers.poll(patience().toMillis(), TimeUnit.MILLISECONDS), sentence);
     }
 
     @Test
-    void each_client_gets_its_own_answers_and_no_name_is_used_twice() throws Exception {
+    void each_client_receives_its_own_responses_and_connection_ids_are_unique() throws Exception {
         ContractNode node = started(1);
         List<Long> names = new ArrayList<>();
         List<BlockingQueue<Bytes>> answers = new ArrayList<>();
@@ -221,8 +222,7 @@ public abstract class TransportClientContract {
             client(node, queue::add).send(Bytes.utf8("I am " + i));
             names.add(connectionOf(node, Bytes.utf8("I am " + i)));
         }
-        assertEquals(
-                5, names.stream().distinct().count(), "onClient: names the connection, never used again: " + names);
+        assertEquals(5, names.stream().distinct().count(), "onClient: connection ids are unique: " + names);
         for (int i = 4; i >= 0; i--) {
             assertTrue(node.transport.sendToClient(names.get(i), Bytes.EMPTY, Bytes.utf8("you are " + i)));
         }
@@ -231,11 +231,12 @@ public abstract class TransportClientContract {
             Bytes answer = answers.get(i).poll(patience().toMillis(), TimeUnit.MILLISECONDS);
             assertEquals(Bytes.utf8("you are " + i), answer, "sendToClient: queues a frame for this client");
         }
-        assertTrue(answers.stream().allMatch(BlockingQueue::isEmpty), "sendToClient: for this client and no other");
+        assertTrue(
+                answers.stream().allMatch(BlockingQueue::isEmpty), "sendToClient: sends the frame to no other client");
     }
 
     @Test
-    void a_client_is_closed_after_what_was_queued_for_it() throws Exception {
+    void close_client_delivers_the_queued_frames_first() throws Exception {
         ContractNode node = started(1);
         BlockingQueue<Bytes> answers = new LinkedBlockingQueue<>();
         client(node, answers::add).send(Bytes.utf8("hello"));
@@ -249,35 +250,35 @@ public abstract class TransportClientContract {
         node.await("closeClient: closes a client's connection", () -> node.has(CLIENT_CLOSED, connection));
         for (int i = 0; i < 100; i++) {
             Bytes answer = answers.poll(patience().toMillis(), TimeUnit.MILLISECONDS);
-            assertEquals(Bytes.utf8("last word " + i), answer, "closeClient: after what was queued for it");
+            assertEquals(Bytes.utf8("last word " + i), answer, "closeClient: delivers the queued frames first");
         }
         node.transport.closeClient(connection);
         assertFalse(
                 node.transport.sendToClient(connection, Bytes.EMPTY, Bytes.EMPTY),
-                "sendToClient: false if the connection is closed");
+                "sendToClient: returns false if the connection is closed");
         client(node, frame -> {}).send(Bytes.utf8("another"));
         assertNotEquals(
-                connection,
-                connectionOf(node, Bytes.utf8("another")),
-                "onClient: the name of a connection is never used again");
-        assertEquals(1, node.count(CLIENT_CLOSED, connection), "onClientClosed: once");
+                connection, connectionOf(node, Bytes.utf8("another")), "onClient: a connection id is never reused");
+        assertEquals(1, node.count(CLIENT_CLOSED, connection), "onClientClosed: is called once");
     }
 
     @Test
-    void a_client_that_leaves_is_noticed() throws Exception {
+    void a_client_disconnect_is_reported() throws Exception {
         ContractNode node = started(1);
         TransportClient client = client(node, frame -> {});
         client.send(Bytes.utf8("hello"));
         long connection = connectionOf(node, Bytes.utf8("hello"));
         client.close();
-        node.await("onClientClosed: a client's connection is closed", () -> node.has(CLIENT_CLOSED, connection));
+        node.await(
+                "onClientClosed: is called when a client closes its connection",
+                () -> node.has(CLIENT_CLOSED, connection));
         assertFalse(
                 node.transport.sendToClient(connection, Bytes.EMPTY, Bytes.EMPTY),
-                "sendToClient: false if the connection is closed");
+                "sendToClient: returns false if the connection is closed");
     }
 
     @Test
-    void a_client_that_is_refused_is_not_heard() throws Exception {
+    void frames_from_a_rejected_client_are_not_delivered() throws Exception {
         ContractNode node = started(1);
         node.admit(who -> false);
         try (TransportClient refused = client(node, frame -> {})) {
@@ -291,11 +292,11 @@ public abstract class TransportClientContract {
         assertEquals(
                 List.of(),
                 find(node, Bytes.utf8("let me in")),
-                "onHello: lets nothing else through before both sides were admitted");
+                "onHello: no other frame is delivered before both sides are admitted");
     }
 
     @Test
-    void a_client_that_reads_nothing_is_closed_and_blocks_nobody() throws Exception {
+    void a_client_that_does_not_read_is_disconnected_without_blocking_the_sender() throws Exception {
         ContractNode node = started(1);
         CountDownLatch reads = new CountDownLatch(1);
         client(node, frame -> {
@@ -309,13 +310,15 @@ public abstract class TransportClientContract {
         long connection = connectionOf(node, Bytes.utf8("hello"));
         try {
             offerUntilRefused(
-                    "a frame that finds a queue full closes the connection (to a client)",
+                    "sendToClient: closes the connection if its queue is full",
                     node,
                     body -> node.transport.sendToClient(connection, Bytes.EMPTY, body));
         } finally {
             reads.countDown();
         }
-        node.await("onClientClosed: of a client whose queue is full", () -> node.has(CLIENT_CLOSED, connection));
+        node.await(
+                "onClientClosed: is called for a client whose queue is full",
+                () -> node.has(CLIENT_CLOSED, connection));
     }
 
     /** A send operation that returns whether the frame was queued. */
@@ -343,6 +346,6 @@ public abstract class TransportClientContract {
         sender.start();
         sender.join(patience().toMillis());
         assertFalse(sender.isAlive(), "send, sendToClient and flush never block");
-        assertTrue(sent[0] < framesMax, sentence + ": but " + framesMax + " frames of 64 KiB were taken");
+        assertTrue(sent[0] < framesMax, sentence + ", but " + framesMax + " frames of 64 KiB were accepted");
     }
 }

@@ -84,7 +84,7 @@ public abstract class TransportContract extends TransportClientContract {
         for (ContractNode from : nodes) {
             for (ContractNode to : nodes) {
                 if (from != to) {
-                    from.await("connect: keeps a connection to a node", () -> from.has(CONNECTED, to.id));
+                    from.await("connect: establishes a connection to the node", () -> from.has(CONNECTED, to.id));
                 }
             }
         }
@@ -102,20 +102,20 @@ public abstract class TransportContract extends TransportClientContract {
     // ---- startup and handshake
 
     @Test
-    void a_transport_listens_when_it_is_started_and_dials_nobody() throws Exception {
+    void start_listens_but_does_not_connect() throws Exception {
         ContractNode one = started(1);
         ContractNode two = started(2);
-        assertTrue(one.port() > 0 && two.port() > 0, "start: returns the port that is listened on");
+        assertTrue(one.port() > 0 && two.port() > 0, "start: returns the listening port");
         connect(two, one);
-        two.await("connect: keeps a connection to a node from now on", () -> two.has(CONNECTED, 1));
+        two.await("connect: establishes a connection to the node", () -> two.has(CONNECTED, 1));
         assertEquals(
                 List.of(),
                 one.events(event -> event.what().equals(HELLO) && event.who() != 0),
-                "start: nothing is dialled yet");
+                "start: opens no outbound connection");
     }
 
     @Test
-    void an_address_that_is_in_use_is_refused() throws Exception {
+    void start_fails_if_the_address_is_in_use() throws Exception {
         ContractNode one = started(1);
         ContractNode second = made(1);
         IOException refusal = assertThrows(
@@ -128,11 +128,11 @@ public abstract class TransportContract extends TransportClientContract {
     }
 
     @Test
-    void a_start_that_fails_holds_nothing_and_disturbs_nobody() throws Exception {
+    void a_failed_start_leaks_no_threads_and_does_not_disturb_a_running_transport() throws Exception {
         ContractNode one = started(1);
         ContractNode two = started(2);
         connectAll(one, two);
-        deliver("onPeer: a frame from a node that was admitted", one, two, Bytes.utf8("before"));
+        deliver("onPeer: receives a frame from an admitted node", one, two, Bytes.utf8("before"));
         Set<Thread> before = Thread.getAllStackTraces().keySet();
         ContractNode stranger = made(1);
 
@@ -149,93 +149,96 @@ public abstract class TransportContract extends TransportClientContract {
                 .filter(thread -> !before.contains(thread) && thread.isAlive() && !mayOutliveClose(thread))
                 .map(Thread::getName)
                 .toList();
-        assertEquals(List.of(), left, "start: whatever it throws, it holds nothing then that it took");
-        String sentence = "start: whoever has started the transport before goes on and notices nothing";
+        assertEquals(List.of(), left, "start: releases all its resources if it throws");
+        String sentence = "start: a failed start does not disturb the running transport";
         deliver(sentence, one, two, Bytes.utf8("after"));
         deliver(sentence, two, one, Bytes.utf8("to whom it was for"));
     }
 
     @Test
-    void both_sides_greet_and_judge_each_other() throws Exception {
+    void both_sides_send_and_check_a_handshake() throws Exception {
         ContractNode one = started(1);
         ContractNode two = started(2);
-        assertFalse(send(one, two, Bytes.utf8("early")), "send: false if the frame was dropped, as before a connect");
+        assertFalse(
+                send(one, two, Bytes.utf8("early")),
+                "send: returns false if the frame is dropped, for example before connect");
         connect(one, two);
-        one.await("onPeerConnected: a node can now be reached", () -> one.has(CONNECTED, 2));
+        one.await("onPeerConnected: is called when a node becomes reachable", () -> one.has(CONNECTED, 2));
 
-        assertTrue(one.has(HELLO, 2), "hello: made for the node that is dialled");
-        assertTrue(two.has(GREETED, 1), "onHello: the side that was dialled judges the one that dials");
-        assertTrue(two.has(HELLO, 0), "hello: made in answer to someone who dialled us");
-        assertTrue(one.has(ANSWERED, 2), "onHello: the side that dials judges the answer");
-        String sentence = "hello: the greeting arrives as it was made";
+        assertTrue(one.has(HELLO, 2), "hello: is called with the id of the target node");
+        assertTrue(two.has(GREETED, 1), "onHello: the accepting side checks the handshake of the connecting side");
+        assertTrue(two.has(HELLO, 0), "hello: is called with 0 to respond to an inbound connection");
+        assertTrue(one.has(ANSWERED, 2), "onHello: the connecting side checks the response");
+        String sentence = "hello: the handshake arrives unchanged";
         assertEquals(ContractNode.greeting(1), two.frames(GREETED, 1).get(0), sentence);
         assertEquals(ContractNode.greeting(2), one.frames(ANSWERED, 2).get(0), sentence);
-        deliver("onPeer: a frame from a node that was admitted", one, two, Bytes.utf8("late"));
-        assertEquals(Set.of(Bytes.utf8("late")), heard(one, two), "send: what was dropped does not arrive later");
+        deliver("onPeer: receives a frame from an admitted node", one, two, Bytes.utf8("late"));
+        assertEquals(Set.of(Bytes.utf8("late")), heard(one, two), "send: a dropped frame does not arrive later");
     }
 
     @Test
-    void who_is_refused_by_the_one_it_dials_is_not_heard_until_it_is_admitted() throws Exception {
+    void frames_from_a_rejected_node_are_not_delivered_until_it_is_admitted() throws Exception {
         ContractNode one = started(1);
         ContractNode two = started(2);
         two.admit(node -> false);
         connect(one, two);
-        two.await("onHello: judges the other side", () -> two.has(GREETED, 1));
-        assertFalse(send(one, two, Bytes.utf8("let me in")), "send: false to a node that refuses us");
-        two.await("connect: dials again when it is refused", () -> two.count(GREETED, 1) > 1);
-        assertFalse(one.has(CONNECTED, 2), "onPeerConnected: a node that refuses us cannot be reached");
+        two.await("onHello: is called with the other side's handshake", () -> two.has(GREETED, 1));
+        assertFalse(send(one, two, Bytes.utf8("let me in")), "send: returns false if the peer rejects this node");
+        two.await("connect: reconnects after a rejection", () -> two.count(GREETED, 1) > 1);
+        assertFalse(one.has(CONNECTED, 2), "onPeerConnected: is not called for a peer that rejects this node");
 
         two.admit(node -> true);
-        one.await("connect: dials again with back-off", () -> one.has(CONNECTED, 2));
-        deliver("onPeer: a frame from a node that was admitted", one, two, Bytes.utf8("thank you"));
+        one.await("connect: reconnects with backoff", () -> one.has(CONNECTED, 2));
+        deliver("onPeer: receives a frame from an admitted node", one, two, Bytes.utf8("thank you"));
         assertEquals(
                 Set.of(Bytes.utf8("thank you")),
                 heard(one, two),
-                "onHello: lets nothing else through before both sides were admitted");
+                "onHello: no other frame is delivered before both sides are admitted");
     }
 
     @Test
-    void what_comes_with_a_refusal_is_judged_in_place_of_a_greeting_by_the_one_that_dialled() throws Exception {
+    void the_connecting_side_receives_a_rejection_response_instead_of_a_handshake() throws Exception {
         ContractNode one = started(1);
         ContractNode two = started(2);
         Bytes answer = Bytes.utf8("no: and these are the reasons");
         two.admit(node -> false);
         two.declineWith(answer);
         connect(one, two);
-        String sentence = "Verdict.answer: the other side's onHello judges it in place of a greeting, if it dialled";
+        String sentence = "Verdict.answer: is passed to the connecting side's onHello instead of a handshake";
         one.await(sentence, () -> one.has(DECLINED, 2) || one.has(ANSWERED, 2));
         assertFalse(one.has(ANSWERED, 2), sentence);
         assertEquals(answer, one.frames(DECLINED, 2).get(0), sentence);
-        assertFalse(one.has(CONNECTED, 2), "onPeerConnected: a node that refuses us cannot be reached");
+        assertFalse(one.has(CONNECTED, 2), "onPeerConnected: is not called for a peer that rejects this node");
 
         two.admit(node -> true);
-        one.await("connect: dials again with back-off", () -> one.has(CONNECTED, 2));
-        deliver("onPeer: a frame from a node that was admitted", one, two, Bytes.utf8("after all"));
+        one.await("connect: reconnects with backoff", () -> one.has(CONNECTED, 2));
+        deliver("onPeer: receives a frame from an admitted node", one, two, Bytes.utf8("after all"));
     }
 
     @Test
-    void who_does_not_like_the_answer_does_not_send() throws Exception {
+    void a_node_that_rejects_the_handshake_response_does_not_send() throws Exception {
         ContractNode one = started(1);
         ContractNode two = started(2);
         one.admit(node -> false);
         connect(one, two);
-        one.await("connect: dials again when the answer was refused", () -> one.count(ANSWERED, 2) > 1);
-        assertFalse(send(one, two, Bytes.utf8("you are not two")), "send: false to a node that we refused");
-        assertFalse(one.has(CONNECTED, 2), "onPeerConnected: a node that we refused cannot be reached");
+        one.await("connect: reconnects after rejecting the handshake response", () -> one.count(ANSWERED, 2) > 1);
+        assertFalse(
+                send(one, two, Bytes.utf8("you are not two")), "send: returns false if this node rejected the peer");
+        assertFalse(one.has(CONNECTED, 2), "onPeerConnected: is not called for a peer that this node rejected");
 
         one.admit(node -> true);
-        one.await("connect: dials again with back-off", () -> one.has(CONNECTED, 2));
-        deliver("onPeer: a frame from a node that was admitted", one, two, Bytes.utf8("now you are"));
+        one.await("connect: reconnects with backoff", () -> one.has(CONNECTED, 2));
+        deliver("onPeer: receives a frame from an admitted node", one, two, Bytes.utf8("now you are"));
         assertEquals(
                 Set.of(Bytes.utf8("now you are")),
                 heard(one, two),
-                "onHello: lets nothing else through before both sides were admitted");
+                "onHello: no other frame is delivered before both sides are admitted");
     }
 
     // ---- frames
 
     @Test
-    void frames_of_every_size_arrive_whole_and_unchanged() throws Exception {
+    void frames_of_every_size_arrive_intact() throws Exception {
         ContractNode one = started(1);
         ContractNode two = started(2);
         connectAll(one, two);
@@ -245,19 +248,19 @@ public abstract class TransportContract extends TransportClientContract {
             StoredRecord payload = StoredRecord.of(1, ++slot, bytes);
             sent.add(payload.body());
             deliver(
-                    "onPeer: the head and the body that were sent, one after the other; " + bytes + " bytes",
+                    "onPeer: receives the concatenation of head and body; " + bytes + " bytes",
                     one,
                     two,
                     payload.inLargerArray(0, bytes));
         }
         assertTrue(
                 sent.containsAll(two.frames(PEER, 1)),
-                "a frame arrives whole and unchanged or not at all; and what was received may be kept");
-        assertEquals(List.of(), one.frames(PEER, 2), "send: to the node, and to nobody else");
+                "a frame arrives intact or not at all, and the receiver may retain it");
+        assertEquals(List.of(), one.frames(PEER, 2), "send: delivers only to the target node");
     }
 
     @Test
-    void frames_keep_their_order_and_go_to_the_node_that_they_are_for() throws Exception {
+    void frames_arrive_in_order_at_their_target_node() throws Exception {
         ContractNode[] nodes = {started(1), started(2), started(3)};
         connectAll(nodes);
         int[] next = {0};
@@ -280,7 +283,7 @@ public abstract class TransportContract extends TransportClientContract {
         for (ContractNode to : nodes) {
             for (ContractNode from : nodes) {
                 if (from != to) {
-                    String sentence = "flush: pushes everything that was queued, to every node";
+                    String sentence = "flush: sends all queued frames, to every node";
                     to.awaitResending(sentence, burst, () -> to.count(PEER, from.id) >= 500);
                     assertAscending(from, to);
                 }
@@ -297,24 +300,24 @@ public abstract class TransportContract extends TransportClientContract {
             String mark = from.id + " to " + to.id + ": ";
             assertTrue(
                     text.startsWith(mark),
-                    "send: a frame for a node is handed to that node, as from its sender: to node " + to.id
-                            + " as from " + from.id + " came '" + text + "'");
+                    "send: a frame is delivered to its target with the correct sender id, but node " + to.id
+                            + " received from node " + from.id + " the frame '" + text + "'");
             int number = Integer.parseInt(text.substring(mark.length()));
-            assertTrue(seen.add(number), "send: a frame arrives once, or not at all: '" + text + "' came twice");
+            assertTrue(seen.add(number), "send: a frame arrives once, or not at all: '" + text + "' arrived twice");
             assertTrue(
                     !lasted || number > last,
-                    "while a connection lasts frames keep their order: '" + text + "' came after " + last);
+                    "while a connection lasts frames keep their order: '" + text + "' arrived after " + last);
             last = number;
         }
     }
 
     @Test
-    void the_end_of_a_burst_is_told_after_its_frames() throws Exception {
+    void the_end_of_a_burst_is_reported_after_its_frames() throws Exception {
         ContractNode one = started(1);
         ContractNode two = started(2);
         connectAll(one, two);
-        deliver("onPeer: a frame from a node that was admitted", one, two, Bytes.utf8("frame"));
-        two.await("onBurstEnd: the frames that were there to be read have been handed over", () -> {
+        deliver("onPeer: receives a frame from an admitted node", one, two, Bytes.utf8("frame"));
+        two.await("onBurstEnd: is called after all available frames have been delivered", () -> {
             List<ContractNode.Event> heard = two.events(
                     event -> event.what().equals(PEER) || event.what().equals(BURST));
             return heard.get(heard.size() - 1).what().equals(BURST);
@@ -331,10 +334,10 @@ public abstract class TransportContract extends TransportClientContract {
             queued = one.transport.send(2, Bytes.wrap(new byte[frameBytesMax()]), Bytes.wrap(new byte[1]));
             one.transport.flush();
         } catch (IllegalArgumentException e) {
-            queued = false; // throwing is also allowed, and even better
+            queued = false; // Throwing is allowed, and preferred.
         }
         assertFalse(queued, "start: frameBytesMax is the largest frame that is sent");
-        deliver("send: after a frame that was refused", one, two, Bytes.utf8("next"));
+        deliver("send: works after an oversized frame was rejected", one, two, Bytes.utf8("next"));
         assertEquals(Set.of(Bytes.utf8("next")), heard(one, two), "start: frameBytesMax is the largest frame");
     }
 
@@ -347,26 +350,26 @@ public abstract class TransportContract extends TransportClientContract {
         for (int i = 0; i < 3; i++) {
             send(one, two, large);
         }
-        deliver("connect: dials again when a connection is lost", one, two, Bytes.utf8("next"));
+        deliver("connect: reconnects after a lost connection", one, two, Bytes.utf8("next"));
         assertFalse(two.frames(PEER, 1).contains(large), "start: frameBytesMax is the largest frame that is accepted");
     }
 
     @Test
-    void a_node_that_takes_nothing_blocks_nobody_and_only_so_much_waits_for_it() throws Exception {
+    void the_queue_for_a_stalled_node_is_bounded_and_does_not_block_other_nodes() throws Exception {
         ContractNode one = started(1);
         ContractNode two = started(2);
         ContractNode three = started(3);
         connectAll(one, two, three);
         two.stall();
-        deliver("onPeer: a frame from a node that was admitted", one, two, Bytes.utf8("wait"));
+        deliver("onPeer: receives a frame from an admitted node", one, two, Bytes.utf8("wait"));
         try {
             offerUntilRefused(
-                    "send: false if the queue is full", one, body -> one.transport.send(2, Bytes.EMPTY, body));
-            deliver("send: to one node while another takes nothing", one, three, Bytes.utf8("still here"));
+                    "send: returns false if the queue is full", one, body -> one.transport.send(2, Bytes.EMPTY, body));
+            deliver("send: reaches one node while another is stalled", one, three, Bytes.utf8("still here"));
         } finally {
             two.goOn();
         }
-        deliver("send: after a queue was full", one, two, Bytes.utf8("and on"));
+        deliver("send: works again after the queue was full", one, two, Bytes.utf8("and on"));
     }
 
     // ---- bulk
@@ -385,7 +388,7 @@ public abstract class TransportContract extends TransportClientContract {
     }
 
     @Test
-    void bulk_frames_of_every_size_arrive_whole_and_unchanged() throws Exception {
+    void bulk_frames_of_every_size_arrive_intact() throws Exception {
         ContractNode one = started(1);
         ContractNode two = started(2);
         connectAll(one, two);
@@ -395,27 +398,27 @@ public abstract class TransportContract extends TransportClientContract {
             StoredRecord payload = StoredRecord.of(1, ++slot, bytes);
             sent.add(payload.body());
             deliverBulk(
-                    "onBulk: the head and the body that were sent, one after the other; " + bytes + " bytes",
+                    "onBulk: receives the concatenation of head and body; " + bytes + " bytes",
                     one,
                     two,
                     payload.inLargerArray(0, bytes));
         }
         assertTrue(
                 sent.containsAll(two.frames(BULK, 1)),
-                "a frame arrives whole and unchanged or not at all; and what was received may be kept");
-        assertEquals(List.of(), two.frames(PEER, 1), "onBulk: a frame that was sent as bulk, and onPeer no such");
-        assertEquals(List.of(), one.frames(BULK, 2), "sendBulk: to the node, and to nobody else");
+                "a frame arrives intact or not at all, and the receiver may retain it");
+        assertEquals(List.of(), two.frames(PEER, 1), "sendBulk: delivers to onBulk and never to onPeer");
+        assertEquals(List.of(), one.frames(BULK, 2), "sendBulk: delivers only to the target node");
     }
 
     @Test
-    void bulk_frames_keep_their_order_and_none_comes_twice() throws Exception {
+    void bulk_frames_arrive_in_order_without_duplicates() throws Exception {
         ContractNode one = started(1);
         ContractNode two = started(2);
         connectAll(one, two);
         deliverBulk("sendBulk: needs no flush", one, two, Bytes.utf8("0"));
         int[] next = {0};
         two.awaitResending(
-                "sendBulk: takes frames again when there is room",
+                "sendBulk: accepts frames again once the queue has drained",
                 () -> {
                     while (next[0] < 500 && one.transport.sendBulk(2, Bytes.EMPTY, Bytes.utf8("" + (next[0] + 1)))) {
                         next[0]++;
@@ -427,48 +430,61 @@ public abstract class TransportContract extends TransportClientContract {
             int number = Integer.parseInt(frame.toUtf8());
             assertTrue(
                     number == 0 || number > last,
-                    "bulk frames keep their order, but " + number + " came after " + last);
+                    "bulk frames keep their order, but " + number + " arrived after " + last);
             last = number;
         }
-        assertEquals(1, one.count(CONNECTED, 2), "sendBulk: of its coming and going the receiver is told nothing");
-        assertEquals(0, one.count(DISCONNECTED, 2), "sendBulk: of its coming and going the receiver is told nothing");
-        assertEquals(0, two.count(DISCONNECTED, 1), "sendBulk: of its coming and going the receiver is told nothing");
+        assertEquals(
+                1,
+                one.count(CONNECTED, 2),
+                "sendBulk: opening or closing a bulk connection is not reported to the receiver");
+        assertEquals(
+                0,
+                one.count(DISCONNECTED, 2),
+                "sendBulk: opening or closing a bulk connection is not reported to the receiver");
+        assertEquals(
+                0,
+                two.count(DISCONNECTED, 1),
+                "sendBulk: opening or closing a bulk connection is not reported to the receiver");
     }
 
     @Test
-    void a_full_queue_of_bulk_leaves_room_for_other_frames() throws Exception {
+    void a_full_bulk_queue_does_not_block_other_frames() throws Exception {
         ContractNode one = started(1);
         ContractNode two = started(2);
         connectAll(one, two);
         Bytes passes = Bytes.wrap(new byte[80 * 1024]); // more than the space left after a bulk frame was rejected
         two.stall();
-        deliverBulk("onBulk: a frame from a node that was admitted", one, two, Bytes.utf8("first"));
+        deliverBulk("onBulk: receives a frame from an admitted node", one, two, Bytes.utf8("first"));
         try {
             offerUntilRefused(
-                    "sendBulk: false if as many wait as may",
+                    "sendBulk: returns false if the bulk queue is full",
                     one,
                     body -> one.transport.sendBulk(2, Bytes.EMPTY, body));
-            assertTrue(send(one, two, passes), "send: does not wait for bulk, nor for its room");
+            assertTrue(send(one, two, passes), "send: does not wait for bulk frames or share their queue limit");
         } finally {
             two.goOn();
         }
-        two.await("send: a frame arrives beside bulk", () -> two.frames(PEER, 1).contains(passes));
-        deliverBulk("sendBulk: after its queue was full", one, two, Bytes.utf8("and on"));
+        two.await(
+                "send: a frame arrives despite queued bulk frames",
+                () -> two.frames(PEER, 1).contains(passes));
+        deliverBulk("sendBulk: works again after the queue was full", one, two, Bytes.utf8("and on"));
     }
 
     @Test
-    void bulk_goes_to_nodes_that_are_there() throws Exception {
+    void bulk_frames_are_sent_only_to_connected_nodes() throws Exception {
         ContractNode one = started(1);
         ContractNode two = started(2);
-        assertFalse(sendBulk(one, two, Bytes.utf8("early")), "sendBulk: false if the node is not connected");
+        assertFalse(sendBulk(one, two, Bytes.utf8("early")), "sendBulk: returns false if the node is not connected");
         connectAll(one, two);
-        deliverBulk("onBulk: a frame from a node that was admitted", one, two, Bytes.utf8("first life"));
+        deliverBulk("onBulk: receives a frame from an admitted node", one, two, Bytes.utf8("first life"));
         two.close();
-        one.await("onPeerDisconnected: a node cannot be reached any more", () -> one.has(DISCONNECTED, 2));
-        one.await("sendBulk: false if the node is not connected", () -> !sendBulk(one, two, Bytes.utf8("to nobody")));
+        one.await("onPeerDisconnected: is called when a node becomes unreachable", () -> one.has(DISCONNECTED, 2));
+        one.await(
+                "sendBulk: returns false if the node is not connected",
+                () -> !sendBulk(one, two, Bytes.utf8("to nobody")));
 
         ContractNode again = started(2, two.port(), frameBytesMax());
-        deliverBulk("sendBulk: to a node that is back", one, again, Bytes.utf8("second life"));
+        deliverBulk("sendBulk: reaches a restarted node", one, again, Bytes.utf8("second life"));
         one.close();
         boolean taken;
         try {
@@ -476,30 +492,30 @@ public abstract class TransportContract extends TransportClientContract {
         } catch (IllegalStateException e) {
             taken = false;
         }
-        assertFalse(taken, "close: closes every connection, so that a frame is not taken");
+        assertFalse(taken, "close: closes every connection, so later frames are rejected");
     }
 
     // ---- nodes that restart
 
     @Test
-    void a_node_that_was_away_is_found_again() throws Exception {
+    void the_transport_reconnects_to_a_restarted_node() throws Exception {
         ContractNode one = started(1);
         ContractNode two = started(2);
         ContractNode three = started(3);
         connectAll(one, two, three);
-        deliver("onPeer: a frame from a node that was admitted", one, two, Bytes.utf8("first life"));
+        deliver("onPeer: receives a frame from an admitted node", one, two, Bytes.utf8("first life"));
         two.close();
-        one.await("onPeerDisconnected: a node cannot be reached any more", () -> one.has(DISCONNECTED, 2));
-        assertFalse(send(one, two, Bytes.utf8("to nobody")), "send: false if the node is not connected");
-        deliver("send: to one node while another is away", one, three, Bytes.utf8("two is away"));
+        one.await("onPeerDisconnected: is called when a node becomes unreachable", () -> one.has(DISCONNECTED, 2));
+        assertFalse(send(one, two, Bytes.utf8("to nobody")), "send: returns false if the node is not connected");
+        deliver("send: reaches one node while another is down", one, three, Bytes.utf8("two is away"));
 
         ContractNode again = started(2, two.port(), frameBytesMax());
-        one.await("connect: dials again when it is lost", () -> one.count(CONNECTED, 2) >= 2);
-        deliver("send: to a node that is back", one, again, Bytes.utf8("second life"));
+        one.await("connect: reconnects after a lost connection", () -> one.count(CONNECTED, 2) >= 2);
+        deliver("send: reaches a restarted node", one, again, Bytes.utf8("second life"));
         assertEquals(
                 Set.of(Bytes.utf8("second life")),
                 heard(one, again),
-                "send: what was dropped, or received in an earlier life, does not arrive later");
+                "send: a frame that was dropped, or received before the restart, does not arrive later");
     }
 
     // ---- nodes that are disconnected
@@ -509,52 +525,52 @@ public abstract class TransportContract extends TransportClientContract {
     }
 
     @Test
-    void a_node_that_is_disconnected_is_not_dialled_any_more_and_may_still_be_heard() throws Exception {
+    void disconnect_stops_reconnecting_but_allows_inbound_frames() throws Exception {
         mustDisconnect();
         ContractNode one = started(1);
         ContractNode two = started(2);
         connect(one, two);
         connect(two, one);
-        two.await("connect: keeps a connection to a node", () -> two.has(CONNECTED, 1));
-        deliver("onPeer: a frame from a node that was admitted", one, two, Bytes.utf8("before"));
+        two.await("connect: establishes a connection to the node", () -> two.has(CONNECTED, 1));
+        deliver("onPeer: receives a frame from an admitted node", one, two, Bytes.utf8("before"));
 
         one.transport.disconnect(2);
-        one.await("disconnect: onPeerDisconnected follows if it was connected", () -> one.has(DISCONNECTED, 2));
+        one.await("disconnect: onPeerDisconnected follows if the node was connected", () -> one.has(DISCONNECTED, 2));
         assertFalse(send(one, two, Bytes.utf8("after")), "disconnect: the node is not connected any more");
-        deliver("disconnect: what the other side has dialled stays", two, one, Bytes.utf8("still here"));
+        deliver("disconnect: keeps the inbound connection from that node", two, one, Bytes.utf8("still here"));
 
         int greetings = one.count(HELLO, 2);
         two.close();
         ContractNode again = started(2, two.port(), frameBytesMax());
         connect(again, one);
-        deliver("disconnect: the other side may dial again", again, one, Bytes.utf8("here again"));
-        assertEquals(greetings, one.count(HELLO, 2), "disconnect: the node is not dialled any more");
+        deliver("disconnect: the other side may connect again", again, one, Bytes.utf8("here again"));
+        assertEquals(greetings, one.count(HELLO, 2), "disconnect: the transport does not reconnect to the node");
     }
 
     @Test
-    void after_another_connect_everything_begins_anew() throws Exception {
+    void connect_after_disconnect_starts_a_new_connection() throws Exception {
         mustDisconnect();
         ContractNode one = started(1);
         ContractNode two = started(2);
         for (int time = 1; time <= 5; time++) {
             int times = time;
             connect(one, two);
-            one.await("connect: after a disconnect it begins anew", () -> one.count(CONNECTED, 2) == times);
-            deliver("send: to a node that was disconnected in between", one, two, Bytes.utf8("hello " + time));
+            one.await("connect: starts a new connection after a disconnect", () -> one.count(CONNECTED, 2) == times);
+            deliver("send: reaches a node after disconnect and connect", one, two, Bytes.utf8("hello " + time));
             one.transport.send(2, Bytes.EMPTY, Bytes.utf8("queued " + time));
             one.transport.disconnect(2);
             one.transport.flush();
         }
         one.await("disconnect: onPeerDisconnected follows each time", () -> one.count(DISCONNECTED, 2) == 5);
         connect(one, two);
-        deliver("send: to a node that was disconnected in between", one, two, Bytes.utf8("the end"));
+        deliver("send: reaches a node after disconnect and connect", one, two, Bytes.utf8("the end"));
         assertTrue(
                 two.frames(PEER, 1).stream().noneMatch(frame -> frame.toUtf8().startsWith("queued")),
-                "disconnect: what is queued for the node is dropped");
+                "disconnect: drops the frames queued for the node");
     }
 
     @Test
-    void a_node_that_is_not_there_can_be_disconnected_and_one_that_was_never_connected() throws Exception {
+    void disconnect_accepts_an_unreachable_or_unknown_node() throws Exception {
         mustDisconnect();
         ContractNode one = started(1);
         ContractNode two = started(2);
@@ -564,8 +580,9 @@ public abstract class TransportContract extends TransportClientContract {
         one.transport.disconnect(2);
         one.transport.disconnect(3);
         connect(one, three);
-        deliver("send: to one node after another was disconnected", one, three, Bytes.utf8("hello"));
-        assertFalse(one.has(DISCONNECTED, 2), "disconnect: onPeerDisconnected is called if the node was connected");
+        deliver("send: reaches one node after another was disconnected", one, three, Bytes.utf8("hello"));
+        assertFalse(
+                one.has(DISCONNECTED, 2), "disconnect: onPeerDisconnected is called only if the node was connected");
     }
 
     // ---- one-shot requests
@@ -575,7 +592,7 @@ public abstract class TransportContract extends TransportClientContract {
     }
 
     @Test
-    void somebody_unknown_is_asked_and_answers() throws Exception {
+    void a_request_to_an_unknown_node_receives_a_response() throws Exception {
         mustAsk();
         ContractNode one = started(1);
         ContractNode two = started(2);
@@ -587,56 +604,59 @@ public abstract class TransportContract extends TransportClientContract {
             two.transport.sendToClient(connection, text.slice(0, cut), text.slice(cut, bytes - cut));
             two.transport.sendToClient(connection, Bytes.EMPTY, Bytes.utf8("and another thing"));
             two.transport.flush();
-            one.await("ask: hands over the first frame that comes back", () -> one.has(ANSWER, question));
-            assertEquals(text, one.frames(ANSWER, question).get(0), "ask: the frame that was sent");
+            one.await("ask: delivers the first response frame", () -> one.has(ANSWER, question));
+            assertEquals(text, one.frames(ANSWER, question).get(0), "ask: delivers the response unchanged");
             two.await("ask: closes the connection", () -> two.has(CLIENT_CLOSED, connection));
         }
-        assertEquals(ContractNode.greeting(0), two.frames(GREETED, 0).get(0), "ask: greets as it was told to");
-        assertFalse(one.has(CONNECTED, 2), "ask: connects no node");
+        assertEquals(ContractNode.greeting(0), two.frames(GREETED, 0).get(0), "ask: sends the given handshake");
+        assertFalse(one.has(CONNECTED, 2), "ask: does not establish a peer connection");
     }
 
     @Test
-    void a_refusal_is_told_to_the_one_that_asks() throws Exception {
+    void a_rejection_is_reported_to_the_requester() throws Exception {
         mustAsk();
         ContractNode one = started(1);
         ContractNode two = started(2);
         two.admit(node -> false);
         String why = one.awaitFailure(
-                "Answer.failed: when the other side refuses",
+                "Answer.failed: is called if the other side rejects the handshake",
                 one.ask(address(two.port()), Bytes.utf8("who is there?")));
-        assertTrue(why.contains("node 2 does not want it"), "Answer.failed: tells a refusal with its text: " + why);
-        assertTrue(why.contains(address(two.port())), "Answer.failed: tells whom it concerns: " + why);
+        assertTrue(
+                why.contains("node 2 rejects the connection"),
+                "Answer.failed: includes the reason for the rejection: " + why);
+        assertTrue(why.contains(address(two.port())), "Answer.failed: includes the address: " + why);
         assertFalse(
                 two.events(event -> event.what().equals(CLIENT)).iterator().hasNext(),
-                "ask: nothing is let through before the greeting was accepted");
+                "ask: the request is not delivered unless the handshake is accepted");
     }
 
     @Test
-    void a_question_to_nobody_fails() throws Exception {
+    void a_request_fails_if_no_node_is_listening() throws Exception {
         mustAsk();
         ContractNode one = started(1);
         ContractNode two = started(2);
         two.close();
         one.awaitFailure(
-                "Answer.failed: when nobody listens", one.ask(address(two.port()), Bytes.utf8("is anybody there?")));
+                "Answer.failed: is called if no node is listening",
+                one.ask(address(two.port()), Bytes.utf8("is anybody there?")));
     }
 
     @Test
-    void a_question_fails_when_the_other_side_hangs_up() throws Exception {
+    void a_request_fails_if_the_other_side_closes_the_connection() throws Exception {
         mustAsk();
         ContractNode one = started(1);
         ContractNode two = started(2);
         long first = one.ask(address(two.port()), Bytes.utf8("first"));
         two.transport.closeClient(connectionOf(two, Bytes.utf8("first")));
-        one.awaitFailure("Answer.failed: when the connection is closed without an answer", first);
+        one.awaitFailure("Answer.failed: is called if the connection is closed without a response", first);
         long second = one.ask(address(two.port()), Bytes.utf8("second"));
         connectionOf(two, Bytes.utf8("second"));
         two.close();
-        one.awaitFailure("Answer.failed: when the other side ends without an answer", second);
+        one.awaitFailure("Answer.failed: is called if the other side stops without responding", second);
     }
 
     @Test
-    void open_questions_fail_when_the_transport_is_closed() throws Exception {
+    void pending_requests_fail_when_the_transport_is_closed() throws Exception {
         mustAsk();
         ContractNode one = started(1);
         ContractNode two = started(2);
@@ -650,11 +670,11 @@ public abstract class TransportContract extends TransportClientContract {
     // ---- closing
 
     @Test
-    void a_closed_transport_sends_nothing() throws Exception {
+    void a_closed_transport_sends_no_frames() throws Exception {
         ContractNode one = started(1);
         ContractNode two = started(2);
         connectAll(one, two);
-        deliver("onPeer: a frame from a node that was admitted", one, two, Bytes.utf8("before"));
+        deliver("onPeer: receives a frame from an admitted node", one, two, Bytes.utf8("before"));
         one.close();
         boolean queued;
         try {
@@ -662,10 +682,10 @@ public abstract class TransportContract extends TransportClientContract {
         } catch (IllegalStateException e) {
             queued = false;
         }
-        assertFalse(queued, "close: closes every connection, so that a frame is dropped");
+        assertFalse(queued, "close: closes every connection, so later frames are dropped");
         two.await("close: closes every connection", () -> two.has(DISCONNECTED, 1));
         one.close();
-        assertFalse(two.frames(PEER, 1).contains(Bytes.utf8("after")), "close: nothing is sent afterwards");
+        assertFalse(two.frames(PEER, 1).contains(Bytes.utf8("after")), "close: no frame is sent afterwards");
     }
 
     @Test
@@ -675,8 +695,8 @@ public abstract class TransportContract extends TransportClientContract {
         ContractNode one = started(1);
         ContractNode two = started(2);
         connectAll(one, two);
-        deliver("onPeer: a frame from a node that was admitted", one, two, Bytes.utf8("one"));
-        deliver("onPeer: a frame from a node that was admitted", two, one, Bytes.utf8("two"));
+        deliver("onPeer: receives a frame from an admitted node", one, two, Bytes.utf8("one"));
+        deliver("onPeer: receives a frame from an admitted node", two, one, Bytes.utf8("two"));
         one.close();
         two.close();
 

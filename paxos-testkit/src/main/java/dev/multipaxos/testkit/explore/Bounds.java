@@ -76,15 +76,15 @@ record Bounds(
             requireMembers(acceptors, change.to());
             require(
                     alpha < slots,
-                    "there must be more slots than alpha where members change, or they never decide; there are " + slots
-                            + ", and alpha is " + alpha);
+                    "a membership change needs more slots than alpha, or it never takes effect; slots: " + slots
+                            + ", alpha: " + alpha);
         }
     }
 
     private static void requireMembers(int acceptors, List<Integer> members) {
         require(
                 !members.isEmpty() && members.stream().allMatch(node -> node >= 1 && node <= acceptors),
-                "members must be acceptors, 1 to " + acceptors + ", but " + members + " are asked for");
+                "members must be acceptor ids from 1 to " + acceptors + ", not " + members);
     }
 
     private static void require(boolean holds, String otherwise) {

@@ -13,16 +13,17 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The canonical form of a node's state under reduction. It holds everything that safety can still depend on.
+ * The canonical form of a node's state under reduction. It holds all state that safety can still depend on.
  *
- * @param prospects flags for what may still happen to the node; see the constants
+ * @param prospects flags for the events that may still affect the node; see the constants
  * @param durable the node's view of its disk
- * @param chosen the slots in memory that it knows to be chosen
- * @param proposer the full proposer state, or only the vote counts for a leader with nothing left to propose
- * @param nextRound the round of its next campaign, or 0 if no node campaigns any more
+ * @param chosen the slots in memory that the node knows to be chosen
+ * @param proposer the full proposer state, or only the vote counts for a leader with no slot left to propose in
+ * @param nextRound the round of the node's next campaign, or 0 if no campaigns remain
  * @param gate the messages that wait for the disk
  * @param disk the state that a restart would find
- * @param memory the full volatile state if the membership can change, because more depends on it then; otherwise null
+ * @param memory the full volatile state if the membership can change, because safety then depends on more of that
+ *     state; otherwise null
  */
 record Essence(
         int node,
@@ -50,8 +51,8 @@ record Essence(
     private record Counting(Ballot ballot, List<Long> votes) {}
 
     /**
-     * Computes the canonical form. It always omits timers, peer liveness and peer progress. Those only decide when a
-     * node campaigns, steps down or requests values, and the model lets it do so at any time.
+     * Computes the canonical form. It always omits timers, peer liveness and peer progress. These only decide when a
+     * node campaigns, steps down or requests values, and the model allows those steps at any time.
      */
     static Essence of(NodeState state, Replica replica, int prospects, long nextRound, Bounds bounds) {
         boolean changes = bounds.change() != null;
@@ -80,8 +81,8 @@ record Essence(
 
     /**
      * Removes irrelevant durable state. A vote below the promised ballot is visible only in promises and after a
-     * restart. Once neither can happen, the vote is dropped, or only its ballot if the value is known to be chosen.
-     * Which choices are recorded on disk matters only to a restart.
+     * restart. Once neither can happen, the vote is dropped; if its value is known to be chosen, only its ballot is
+     * dropped. Whether the disk records a slot as chosen matters only to a restart.
      */
     private static Durable relevant(Durable durable, SlotRanges known, int prospects) {
         boolean onDisk = (prospects & DISK) != 0;

@@ -20,15 +20,14 @@ import picocli.CommandLine.Spec;
         mixinStandardHelpOptions = true,
         sortOptions = false,
         showDefaultValues = true,
-        description =
-                "Goes through every state that a small cluster can reach, whatever is lost, repeated, delayed or reordered,"
-                        + " whoever campaigns or crashes, and checks each.",
+        description = "Checks every state that a small cluster can reach under message loss, duplication, delay"
+                + " and reordering, and under any sequence of campaigns and crashes.",
         exitCodeListHeading = "%nExit codes:%n",
         exitCodeList = {
-            "0:every state was seen, and all is well",
-            "1:something does not hold; the shortest way there is printed",
-            "2:the command line is wrong",
-            "3:it stopped at a limit before every state was seen"
+            "0:all states were explored without a violation",
+            "1:an invariant was violated; the shortest trace is printed",
+            "2:the command line is invalid",
+            "3:a limit was reached before all states were explored"
         })
 @SuppressWarnings({"UnusedVariable", "FieldMayBeFinal", "NullAway.Init"}) // picocli sets the options
 public final class Explore implements Callable<Integer> {
@@ -36,22 +35,22 @@ public final class Explore implements Callable<Integer> {
     @Spec
     private CommandSpec spec;
 
-    @Option(names = "--acceptors", paramLabel = "N", description = "members, all of them voters")
+    @Option(names = "--acceptors", paramLabel = "N", description = "number of members, all of them voters")
     private int acceptors = 3;
 
-    @Option(names = "--proposers", paramLabel = "N", description = "how many of them may campaign")
+    @Option(names = "--proposers", paramLabel = "N", description = "number of members that may campaign")
     private int proposers = 2;
 
-    @Option(names = "--ballots", paramLabel = "N", description = "campaigns, of all nodes together")
+    @Option(names = "--ballots", paramLabel = "N", description = "maximum number of campaigns across all nodes")
     private int ballots = 3;
 
-    @Option(names = "--slots", paramLabel = "N", description = "slots that values are proposed in")
+    @Option(names = "--slots", paramLabel = "N", description = "number of slots in which values are proposed")
     private int slots = 2;
 
-    @Option(names = "--alpha", paramLabel = "N", description = "slots that may be open")
+    @Option(names = "--alpha", paramLabel = "N", description = "maximum number of slots in flight")
     private int alpha = 2;
 
-    @Option(names = "--crashes", paramLabel = "N", description = "crashes, of all nodes together")
+    @Option(names = "--crashes", paramLabel = "N", description = "maximum number of crashes across all nodes")
     private int crashes = 1;
 
     @Option(
@@ -59,7 +58,7 @@ public final class Explore implements Callable<Integer> {
             split = ",",
             paramLabel = "ID",
             showDefaultValue = Visibility.NEVER,
-            description = "who decides at first, where members change; all acceptors if left out")
+            description = "initial voters for a membership change; all acceptors by default")
     private List<Integer> members = List.of();
 
     @Option(
@@ -67,10 +66,10 @@ public final class Explore implements Callable<Integer> {
             split = ",",
             paramLabel = "ID",
             showDefaultValue = Visibility.NEVER,
-            description = "who decides once a leader has proposed it, which it may at any time")
+            description = "voters after a membership change, which a leader may propose at any time")
     private List<Integer> changeTo = List.of();
 
-    @Option(names = "--slow-disk", description = "records become durable later than they are appended")
+    @Option(names = "--slow-disk", description = "records become durable some time after they are appended")
     private boolean slowDisk;
 
     @Option(names = "--full", description = "compare states in full, without any reduction")
@@ -80,14 +79,14 @@ public final class Explore implements Callable<Integer> {
             names = "--states",
             paramLabel = "N",
             showDefaultValue = Visibility.NEVER,
-            description = "stop after so many states")
+            description = "stop after N states")
     private long statesMax = Long.MAX_VALUE;
 
     @Option(
             names = "--seconds",
             paramLabel = "N",
             showDefaultValue = Visibility.NEVER,
-            description = "stop after so long")
+            description = "stop after N seconds")
     private long secondsMax = Long.MAX_VALUE;
 
     /**

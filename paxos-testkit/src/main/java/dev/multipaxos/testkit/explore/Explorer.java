@@ -200,7 +200,7 @@ final class Explorer {
                 + (local.ballot == 0 ? "" : ", at ballot " + (local.ballot >> 8) + "." + (local.ballot & 0xFF))
                 + (local.unsynced == 0
                         ? ""
-                        : ", not on the disk yet: " + local.state.disk().unsynced());
+                        : ", unsynced: " + local.state.disk().unsynced());
     }
 
     // ---- steps ----
@@ -260,7 +260,8 @@ final class Explorer {
     }
 
     /**
-     * Returns whether an idle leader may still have to propose, after it learns a chosen value or its sync completes.
+     * Returns whether stepping down is a distinct step. It is if an idle leader may still have to propose, after it
+     * learns a chosen value or after its sync completes.
      */
     private boolean givingUpMatters() {
         return !bounds.reduced() || bounds.slowDisk() || bounds.alpha() < bounds.slots();
@@ -271,11 +272,11 @@ final class Explorer {
         if (local.nextRound == 0 || !rounds.isAnyLeft(state)) {
             return false;
         }
-        long used = rounds.last(state, node, local.promisedOnDisk >> 8); // no node can have seen a later one
+        long used = rounds.last(state, node, local.promisedOnDisk >> 8); // No node can have seen a later round.
         check(
                 local.nextRound > used,
                 () -> "a ballot is never used twice: node " + node + " is about to campaign in round " + local.nextRound
-                        + ", as it did in round " + used);
+                        + ", but has already campaigned in round " + used);
         for (int round = (int) local.nextRound; round <= bounds.ballots(); round++) {
             if (rounds.isFree(state, round, node) && take(node, Steps.CAMPAIGN + round, length, visitor)) {
                 return true;
@@ -292,7 +293,9 @@ final class Explorer {
         long last = first <= local(from).base ? local(from).base : local(from).chosenUpTo; // ensures a single response
         CatchUpRequest request = new CatchUpRequest(first, last);
         Outcome asked = steps.outcome(local(from), mail.letter(node, from, request).id);
-        check(asked.after() == local(from) && asked.count() == 1, () -> "node " + from + " does not answer " + request);
+        check(
+                asked.after() == local(from) && asked.count() == 1,
+                () -> "node " + from + " does not respond to " + request);
         boolean enough = take(node, asked.sent(0), length, visitor);
         fetchedFrom = enough ? from : 0;
         return enough;
@@ -412,7 +415,8 @@ final class Explorer {
             next[at] = history.with(next[at], node, vote);
         }
         for (int each = 1; !outcome.votes().isEmpty() && each <= bounds.slots(); each++) {
-            int slot = each; // in order, because a chosen value may determine the voters of later slots
+            // Visit the slots in order, because a chosen value may determine the voters of later slots.
+            int slot = each;
             history.chosen(
                     next[votes + slot - 1],
                     voters -> deciders.choose(next, slot, voters),
@@ -440,12 +444,12 @@ final class Explorer {
     private void checkKnown(int node, int slot, int known, int choice) {
         check(
                 known == 0 || choice != 0,
-                () -> "chosen before executed: node " + node + " takes " + values.value(known) + " in slot " + slot
-                        + " for chosen, but no quorum ever voted for it");
+                () -> "chosen before executed: node " + node + " considers " + values.value(known) + " chosen in slot "
+                        + slot + ", but no quorum ever voted for it");
         check(
                 known == 0 || known == choice,
-                () -> "agreement: slot " + slot + " is chosen with " + values.value(choice) + ", and node " + node
-                        + " takes " + values.value(known) + " for chosen");
+                () -> "agreement: slot " + slot + " is chosen with " + values.value(choice) + ", but node " + node
+                        + " considers " + values.value(known) + " chosen");
     }
 
     private void checkOneValue(int id, int reached) {
@@ -458,7 +462,7 @@ final class Explorer {
                             || other.slot() != accept.slot()
                             || !other.ballot().equals(accept.ballot())
                             || other.value().equals(accept.value()),
-                    () -> "one value for each slot and ballot: " + accept + ", and another value before");
+                    () -> "one value for each slot and ballot: " + accept + " conflicts with an earlier value");
         }
     }
 }

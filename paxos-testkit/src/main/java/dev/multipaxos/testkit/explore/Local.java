@@ -19,16 +19,16 @@ final class Local {
 
     final long promised;
     final long promisedOnDisk;
-    final long ballot; // 0 unless it campaigns or leads
+    final long ballot; // 0 unless the node is a candidate or leader
     final long base;
     final long chosenUpTo;
     final long chosenUpToOnDisk; // the chosen prefix that a restart begins with
-    final long recordedUpTo; // the prefix that its disk records as chosen
+    final long recordedUpTo; // the prefix that the node's disk records as chosen
     final long[] votes;
     final int[] chosen; // value ids; 0 where no chosen value is known
     final long nextRound; // the round of its next campaign, or 0 if it never campaigns again
     final boolean mayPropose;
-    final boolean mayChange; // may propose a membership change that takes effect within the slot bound
+    final boolean mayChange; // whether it may propose a membership change that takes effect within the slot bound
     final boolean isLeader;
     final boolean hasProposedAll;
     final boolean waitsForDisk;

@@ -25,8 +25,8 @@ final class Mail {
         final int to;
         final Message message;
         final long ballot; // 0 if it has none
-        final int slot; // of an accept
-        final long chosenUpTo; // of an accept or a heartbeat
+        final int slot; // the slot of an Accept; otherwise 0
+        final long chosenUpTo; // the sender's chosen prefix; 0 if the message has none
         final boolean isPrepare;
         final boolean isAnswer; // a promise or vote, which has an effect only once
         int watermark; // for an accept: the id of the heartbeat with the same chosen prefix
@@ -106,8 +106,8 @@ final class Mail {
     }
 
     /**
-     * Returns whether the network carries a message. Pre-votes, heartbeat responses and {@code Holds} affect only
-     * timing, which is arbitrary here, and catch-up is a separate step. Rejections and heartbeats without new
+     * Returns whether the modelled network carries a message. Pre-votes, heartbeat responses and {@code Holds} affect
+     * only timing, which is arbitrary here, and catch-up is a separate step. Rejections and heartbeats without new
      * information only make nodes step down or campaign in a higher round. Nodes may do both at any time, so the
      * reduction omits these messages. A membership change also causes proposals after the last slot, which are dropped.
      */
@@ -159,8 +159,9 @@ final class Mail {
     }
 
     /**
-     * Returns whether a duplicate could only repeat the response. While the receiver may crash, a duplicate can do
-     * more: the receiver records its chosen prefix along with votes, and may never have sent a vote that its disk kept.
+     * Returns whether a duplicate of an {@code Accept} could only repeat the response. While the receiver may crash, a
+     * duplicate can have other effects: the receiver records its chosen prefix along with votes, and may never have
+     * sent a vote that its disk kept.
      */
     private boolean isAnswered(Letter accept, Local receiver, boolean fragile) {
         return (accept.slot <= receiver.base || receiver.votes[accept.slot] == accept.ballot)

@@ -33,7 +33,7 @@ record Result(
     public String toString() {
         return String.format(
                 Locale.ROOT,
-                "%s: %,d states, %,d transitions, depth %d, %,d states/s, %,d states of nodes, %,d steps of nodes",
+                "%s: %,d states, %,d transitions, depth %d, %,d states/s, %,d node states, %,d node steps",
                 violation != null ? "VIOLATION" : finished ? "FINISHED" : "not finished",
                 states,
                 transitions,

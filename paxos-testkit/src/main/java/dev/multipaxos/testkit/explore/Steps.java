@@ -134,7 +134,7 @@ final class Steps {
         return local(meetAll(turn).after(), Essence.ALL);
     }
 
-    /** Makes all nodes known, including non-members, so that none is ever forgotten. */
+    /** Introduces all nodes to the replica, including non-members, so that it never forgets a node. */
     private Turn meetAll(Turn turn) {
         for (int node = 1; bounds.change() != null && node <= bounds.acceptors(); node++) {
             turn.take(new Input.Met(node, 0));
@@ -142,7 +142,7 @@ final class Steps {
         return turn;
     }
 
-    /** Returns the same node state under fewer prospects. */
+    /** Returns the same node state with fewer {@code prospects} flags, that is, with fewer events still possible. */
     Local with(Local local, int prospects) {
         if (local.prospects == prospects) {
             return local;
@@ -250,9 +250,9 @@ final class Steps {
     }
 
     /**
-     * Makes a node campaign in a round. If necessary, it first learns that others have promised the previous round.
-     * Then time passes until it campaigns, and every pre-vote is granted, which is the worst case for clocks and {@code
-     * Election}. Messages that it sends meanwhile, as an isolated leader, are lost.
+     * Makes a node campaign in a round. If necessary, the node first learns that others have promised the previous
+     * round. Then time passes until it campaigns, and every pre-vote is granted, which is the worst case for clocks and
+     * {@code Election}. Messages that the node sends in the meantime, as an isolated leader, are lost.
      */
     private Turn campaign(NodeState state, long round) {
         if (round == nextRound(state)) {
@@ -283,7 +283,7 @@ final class Steps {
         return turn; // a leader that is a quorum by itself never campaigns
     }
 
-    /** Makes a node learn of a higher ballot in the same round. */
+    /** Makes a node step down by showing it a higher ballot in the same round. */
     private Turn giveUp(NodeState state) {
         Turn turn = turn(state);
         Ballot higher = new Ballot(turn.replica().ballot().round(), bounds.acceptors() + 1);
@@ -348,7 +348,9 @@ final class Steps {
         Disk disk = sabotage.starts(state.disk().crash(kept));
         Configuration founders = configurationOf(state.node());
         Replica replica = new Replica(state.node(), founders, parameters, disk.restored(founders));
-        check(replica.ballot().equals(Ballot.ZERO), () -> "node " + state.node() + " takes its old ballot up again");
+        check(
+                replica.ballot().equals(Ballot.ZERO),
+                () -> "node " + state.node() + " resumes its old ballot after a restart");
         Turn turn = turn(new NodeState(state.node(), replica.state(), Driver.Held.NOTHING, disk), replica);
         turn.addVotes(state.disk().unsynced().subList(0, kept));
         turn.end(); // chosen slots recorded above the prefix may extend it
@@ -378,7 +380,9 @@ final class Steps {
     }
 
     private static void checkLooksLike(Local known, Local variant) {
-        check(variant.looksLike(known), () -> "the reduction: " + variant.state + " does not look like " + known.state);
+        check(
+                variant.looksLike(known),
+                () -> "the reduction: " + variant.state + " is not equivalent to " + known.state);
     }
 
     // ---- assumptions of the reduction and of any model checker ----
@@ -398,7 +402,7 @@ final class Steps {
         Durable told = Disk.restarted(state.replica().durable(), executed);
         check(
                 told.equals(journal),
-                () -> "explorable: the replica takes its disk for " + told + ", but the journal says " + journal);
+                () -> "explorable: the replica's view of its disk is " + told + ", but the journal holds " + journal);
         for (int slot = 1; slot <= bounds.slots(); slot++) {
             Safety.checkValid(state.node(), slot, replica.value(slot));
         }
@@ -413,12 +417,13 @@ final class Steps {
         Turn again = run(local.state, input);
         check(
                 again.after().equals(after) && again.sent().equals(turn.sent()),
-                () -> "explorable: from " + local.state + " once to " + after + ", once to " + again.after());
+                () -> "explorable: the same input leads from " + local.state + " first to " + after + " and then to "
+                        + again.after());
         if (input < NO_LETTER) {
             NodeState repeated = run(after, input).after();
             check(
                     repeated.replica().equals(after.replica()),
-                    () -> "explorable: " + mail.letter(input) + ", repeated, changes " + after + " to " + repeated);
+                    () -> "explorable: a duplicate of " + mail.letter(input) + " changes " + after + " to " + repeated);
         }
         for (NodeState variant : List.copyOf(local.variants)) {
             Outcome other = outcome(variant, run(variant, input), local.prospects);
@@ -435,17 +440,17 @@ final class Steps {
             return mail.letter(input).toString();
         }
         if (input >= CRASH) {
-            return "it crashes and starts again; of what was not synced, " + (input - CRASH) + " records are there";
+            return "crashes and restarts; unsynced records kept: " + (input - CRASH);
         }
         if (input >= CAMPAIGN) {
-            return "it campaigns in round " + (input - CAMPAIGN);
+            return "campaigns in round " + (input - CAMPAIGN);
         }
         return switch (input) {
             case PROPOSE -> "a client proposes";
-            case SYNC -> "its disk is done";
-            case CHANGE -> "it proposes other members";
-            case ASK -> "it asks who has not answered";
-            default -> "it gives its ballot up";
+            case SYNC -> "completes a sync";
+            case CHANGE -> "proposes a membership change";
+            case ASK -> "resends Prepare to the members that have not responded";
+            default -> "steps down";
         };
     }
 }

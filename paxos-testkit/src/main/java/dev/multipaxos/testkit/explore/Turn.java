@@ -31,7 +31,7 @@ final class Turn implements Driver.Journal, Driver.Network, Driver.Application {
     private final ArrayDeque<Input> readBack = new ArrayDeque<>();
     private Disk disk;
     private long executed;
-    private long appended; // counted like the driver, from the last durable record before this turn
+    private long appended; // Records appended, counted as in the driver: from the last durable record before this turn.
     private long synced; // the number of those records that are on disk
 
     Turn(NodeState before, Replica replica, boolean durableAtOnce, boolean answersBeforeDurable) {
@@ -115,7 +115,7 @@ final class Turn implements Driver.Journal, Driver.Network, Driver.Application {
 
     @Override
     public void sync(long ticket) {
-        check(!durableAtOnce, () -> "somebody waits for a disk that is done");
+        check(!durableAtOnce, () -> "a sync was requested although all records are durable");
     }
 
     @Override
@@ -130,7 +130,7 @@ final class Turn implements Driver.Journal, Driver.Network, Driver.Application {
     @Override
     public void execute(long slot, Value value) {
         long expected = ++executed;
-        check(slot == expected, () -> "order: slot " + slot + " is executed when it is the turn of slot " + expected);
+        check(slot == expected, () -> "order: slot " + slot + " is executed, but the next slot is " + expected);
         check(
                 value.equals(replica().value(slot)),
                 () -> "order: " + value + " is executed in slot " + slot + ", which holds "

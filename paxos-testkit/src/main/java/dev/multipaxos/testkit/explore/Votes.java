@@ -40,8 +40,8 @@ final class Votes {
                 check(
                         tally.value() == vote.value(),
                         () -> "one value for each slot and ballot: node " + node + " votes for "
-                                + values.value(vote.value())
-                                + " in slot " + vote.slot() + ", another one for " + values.value(tally.value()));
+                                + values.value(vote.value()) + " in slot " + vote.slot()
+                                + ", but another node voted for " + values.value(tally.value()));
                 voters |= tally.voters();
             } else {
                 more.add(tally);

@@ -14,10 +14,10 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Adds edges for reads that found a register absent when it was absent during several intervals. Such a read does not
- * identify its interval; it only cannot lie between a write and the next deletion. Trying every choice would take
- * exponential time, so an edge is added only where the other edges force it. This may miss an anomaly but never reports
- * a false one.
+ * Adds edges for reads that found a register absent, if the register was absent during several intervals. Such a read
+ * does not identify its interval. The only constraint is that it cannot lie between a write and the next deletion.
+ * Trying every choice would take exponential time, so an edge is added only where the other edges force it. This may
+ * miss an anomaly but never reports a false one.
  */
 final class Absences {
 
@@ -42,8 +42,8 @@ final class Absences {
     }
 
     /**
-     * Tries a candidate order and examines only the reads that it does not explain. With correct timestamps there are
-     * none.
+     * Adds the forced edges. It tries a candidate order and examines only the reads that this order does not explain.
+     * With correct timestamps there are no such reads.
      */
     void draw(Graph graph) {
         stepsLeft = STEPS_LEAST + PASSES_MAX * graph.size();
@@ -69,7 +69,7 @@ final class Absences {
                     presence.writer(),
                     Cause.READ_WRITE,
                     (a, b) -> read.told() + ", and must come before T" + presence.deleter()
-                            + " deleted it: so also before T" + b + " wrote it");
+                            + " deleted the key, so also before T" + b + " wrote it");
             return true;
         }
         if (leads(graph, place, presence.writer(), read.by())) {
@@ -77,8 +77,8 @@ final class Absences {
                     presence.deleter(),
                     read.by(),
                     Cause.WRITE_READ,
-                    (a, b) -> read.told() + ", and must come after T" + presence.writer() + " wrote it: so also after T"
-                            + a + " deleted it");
+                    (a, b) -> read.told() + ", and must come after T" + presence.writer()
+                            + " wrote the key, so also after T" + a + " deleted it");
             return true;
         }
         return false;

@@ -7,8 +7,8 @@ import java.util.List;
  * The reason why the {@link TransactionChecker} rejects a history.
  *
  * @param kind the kind of anomaly
- * @param needs the weakest order under which this is an anomaly; {@link Order#ANY} if it is one regardless of when the
- *     transactions ran
+ * @param needs the weakest order under which this is an anomaly; {@link Order#ANY} if it is an anomaly regardless of
+ *     when the transactions ran
  * @param transactions the transactions involved; for a cycle, in the order of its edges
  * @param message a human-readable description, in which {@code T7} is the transaction at index 7 of the history
  */
@@ -19,29 +19,29 @@ public record Anomaly(Kind kind, Order needs, List<Transaction<?, ?>> transactio
     /** The kinds of anomaly. The names that start with G are Adya's. */
     public enum Kind {
         /** A cycle of write-write dependencies. */
-        G0("G0, a circle of writes"),
+        G0("G0, a cycle of writes"),
         /** A read returns a write of an aborted transaction. */
-        G1A("G1a, a read of what was aborted"),
+        G1A("G1a, a read of an aborted write"),
         /** A read returns a write that was not another transaction's final write to that key. */
         G1B("G1b, a read of an intermediate state"),
         /** A cycle of write-read and write-write dependencies. */
-        G1C("G1c, a circle of writes and reads"),
+        G1C("G1c, a cycle of writes and reads"),
         /**
          * A cycle with exactly one anti-dependency (a missed write), such as a lost update, read skew or a stale read.
          */
-        G_SINGLE("G-single, a circle with one missed write"),
+        G_SINGLE("G-single, a cycle with one missed write"),
         /** A cycle with several anti-dependencies (missed writes), such as write skew or a long fork. */
-        G2("G2, a circle with several missed writes"),
+        G2("G2, a cycle with several missed writes"),
         /**
          * Neither of two reads of a list is a prefix of the other, or a read has a transaction's appends out of order.
          */
         INCOMPATIBLE_ORDER("incompatible order"),
         /** A read returns an element or value that no transaction wrote to that key. */
-        NEVER_WRITTEN("a read of what nobody wrote"),
+        NEVER_WRITTEN("a read of a value that was never written"),
         /** A read returns an element twice. */
         DUPLICATE("a duplicate"),
         /** A transaction misses its own earlier write, or sees its own later write. */
-        OWN_WRITES("a transaction that is wrong about its own writes"),
+        OWN_WRITES("a read that contradicts the transaction's own writes"),
         /** A read differs from the value that a replay in timestamp order produces. */
         WRONG_READ("a read that the timestamps do not explain"),
         /** Two writing transactions share a timestamp, and one writes a key that the other reads or writes. */
@@ -81,7 +81,7 @@ public record Anomaly(Kind kind, Order needs, List<Transaction<?, ?>> transactio
         return message;
     }
 
-    /** {@return the list formatted for a message; a long list is cut to its end, where reads differ} */
+    /** {@return the list formatted for a message; of a long list only the end is shown, because reads differ there} */
     static String shown(List<?> elements) {
         int hidden = elements.size() - SHOWN_MAX;
         return hidden <= 1

@@ -27,7 +27,8 @@ final class Candidates<C, R extends @Nullable Object> {
 
     private final long[] deadlines; // the latest execution times of the optional operations, sorted
 
-    // The operations not yet in the order: by number, by return rank, and by number minus `must`.
+    // The operations not yet in the order: the required ones by number, the required ones by return rank, and the
+    // optional ones by number minus `must`.
     private final Chain musts;
     private final Chain openReturns;
     private final Chain mays;
@@ -124,7 +125,10 @@ final class Candidates<C, R extends @Nullable Object> {
         return may(mays.after(number - must));
     }
 
-    /** Among equal commands, the one invoked first is used first, because it can substitute for the others. */
+    /**
+     * Returns the next usable optional operation. Among equal commands, the earliest invocation is used first, because
+     * it can substitute for the others.
+     */
     private int may(int first) {
         int i = first;
         while (i < twin.length && (isLate(i) || (twin[i] != NONE && !isTaken(twin[i]) && !isLate(twin[i])))) {
@@ -194,8 +198,8 @@ final class Candidates<C, R extends @Nullable Object> {
     }
 
     /**
-     * Returns the words after the full ones, up to the last non-empty one. Nearly all operations lie outside this
-     * range.
+     * Returns the words of the bit set from the first word that is not full to the last word that is not empty. Nearly
+     * all operations lie outside this range.
      */
     long[] mustTaken() {
         int from = Math.min(fullWords(), mustTaken.length);

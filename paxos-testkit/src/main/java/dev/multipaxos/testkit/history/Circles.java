@@ -71,8 +71,8 @@ final class Circles {
     }
 
     /**
-     * Unless exactly one anti-dependency is required, the first search that leaves its start node finds a cycle within
-     * the step limit.
+     * Returns the shortest cycle that is found within the step limit. Unless the cycle must have exactly one
+     * anti-dependency, the first search that leaves its start node finds a cycle within the limit.
      */
     private List<Arrow> shortest() {
         Deque<Integer> starts = new ArrayDeque<>();

@@ -10,11 +10,14 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Shrinks a non-linearizable history to a readable size without introducing false violations. The history is cut at the
- * first return that no order gets past. Then as many operations as possible are <i>excused</i>, which only permits more
- * orders: their results are ignored, and each may have been executed before its return or never. If that makes the
- * search too expensive, only their results are ignored, which is easier for long histories and harder for short ones
- * with many clients. The remaining operations have results that no order explains. Operations are never simply removed,
- * because that could invalidate a result that they explained.
+ * first return that no order gets past. Then as many operations as possible are <i>excused</i>: their results are
+ * ignored, and each may have been executed before its return or never. Excusing only permits more orders.
+ *
+ * <p>If that makes the search too expensive, the operations are assumed to have been executed and only their results
+ * are ignored. This is cheaper for long histories, but more expensive for short histories with many clients.
+ *
+ * <p>The remaining operations have results that no order explains. Operations are never simply removed, because that
+ * could invalidate a result that they explained.
  */
 final class CounterExample<S extends @Nullable Object, C, R extends @Nullable Object> {
 
@@ -26,12 +29,15 @@ final class CounterExample<S extends @Nullable Object, C, R extends @Nullable Ob
     private final Specification<S, C, R> specification;
     private final Object partition;
     private List<Operation<C, R>> blamed;
-    private final List<Operation<C, R>> all; // those invoked before the last return of a blamed operation
+    private final List<Operation<C, R>> all; // the operations invoked before the last return of a blamed operation
     private final long end;
     private long stepsLeft;
     private boolean wereExecuted; // Whether the proof had to assume that the excused operations were executed.
 
-    /** The operations belong to one partition, and no order gets past the return at {@code end}. */
+    /**
+     * Creates a counterexample for the operations of one partition, in which no order gets past the return at {@code
+     * end}.
+     */
     CounterExample(
             Specification<S, C, R> specification,
             long stepsMax,
@@ -116,7 +122,7 @@ final class CounterExample<S extends @Nullable Object, C, R extends @Nullable Ob
                 if (isImpossible(left)) {
                     blamed = left;
                 } else {
-                    from += size; // this chunk cannot be excused later either, when more are excused
+                    from += size; // Excusing more operations later cannot make this chunk unnecessary.
                 }
             }
         }
@@ -167,13 +173,15 @@ final class CounterExample<S extends @Nullable Object, C, R extends @Nullable Ob
         pictured.addAll(shown);
         pictured.addAll(phantoms);
         StringBuilder message = new StringBuilder("NOT LINEARIZABLE: no order explains ")
-                .append(areFew ? "these answers on " : "the answers of " + blamed.size() + " operations on ")
+                .append(areFew ? "these results on " : "the results of " + blamed.size() + " operations on ")
                 .append(partition)
                 .append(
                         others.isEmpty()
                                 ? ""
-                                : wereExecuted ? ", whatever others were answered" : ", whatever others did")
-                .append(areFew ? "" : "; none gets past these:")
+                                : wereExecuted
+                                        ? ", regardless of the results of the other operations"
+                                        : ", regardless of the other operations")
+                .append(areFew ? "" : "; no order gets past these:")
                 .append(String.format("%n"))
                 .append(Table.of(table, pictured));
         if (!shown.isEmpty()) {
@@ -183,12 +191,14 @@ final class CounterExample<S extends @Nullable Object, C, R extends @Nullable Ob
         }
         if (!phantoms.isEmpty()) {
             message.append(String.format(
-                            "All is explained if these were executed, though their callers were told not:%n"))
+                            "The history is explained if these operations were executed, although they were"
+                                    + " reported as not executed:%n"))
                     .append(Table.of(phantoms, pictured));
         }
         if (blamed.stream().anyMatch(operation -> operation.isAnswered() && operation.mayGet(null))) {
-            message.append(String.format("The answer null is compared like any other. If it says that the answer is not"
-                    + " known, the outcome is Outcome.Executed.%n"));
+            message.append(
+                    String.format("A null result is compared like any other. If null means that the result is unknown,"
+                            + " record Outcome.Executed instead.%n"));
         }
         return message.toString();
     }

@@ -8,7 +8,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks a history without trusting its claimed order, after Kingsbury and Alvaro's Elle. Each key contributes
+ * Checks a history without trusting its claimed order, following Kingsbury and Alvaro's Elle. Each key contributes
  * dependency edges, time contributes more, and any cycle is an anomaly.
  */
 final class Dependencies {
@@ -21,7 +21,8 @@ final class Dependencies {
         List<RegisterArrows> registers = new ArrayList<>();
         for (KeyHistory key : history.keys()) {
             if (!key.isList) {
-                registers.add(new RegisterArrows(history, key, graph, absences)); // may throw, before any verdict
+                // This may throw, so it must run before any anomaly is returned.
+                registers.add(new RegisterArrows(history, key, graph, absences));
             }
         }
         for (KeyHistory key : history.keys()) {
@@ -58,7 +59,7 @@ final class Dependencies {
 
     /**
      * Adds the time edges. Each transaction's end is a junction with edges to the next end and to the transactions that
-     * begin before that one, which takes three edges per transaction.
+     * begin before that next end. This takes three edges per transaction.
      */
     private static void drawTime(IndexedHistory history, Graph graph, Order order) {
         List<Integer> counting = history.counting();

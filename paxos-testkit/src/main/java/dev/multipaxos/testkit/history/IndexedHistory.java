@@ -61,7 +61,7 @@ final class IndexedHistory {
             keys.put(step.key(), key);
         } else if (key.isList != isList) {
             throw refusal(
-                    "the key " + key.name + " is used as a list and as a register; give each a key of its own",
+                    "the key " + key.name + " is used both as a list and as a register; use separate keys",
                     key.firstUsedBy,
                     t);
         }
@@ -84,8 +84,8 @@ final class IndexedHistory {
         if (same != null && (!valuesMayRepeat || isUnknown(t) || isUnknown(same.by))) {
             throw refusal(
                     value + " is written to " + key.name
-                            + " twice, so a read does not tell which write it saw; give each"
-                            + " write a value of its own, also in a new attempt",
+                            + " twice, so a read cannot identify the write that it saw; use a unique value for each"
+                            + " write, including retries",
                     same.by,
                     t);
         }
@@ -134,7 +134,7 @@ final class IndexedHistory {
         return counts[t];
     }
 
-    /** {@return the transactions that count and have steps, since an empty one fits anywhere} */
+    /** {@return the transactions that count and have steps; an empty transaction fits anywhere in the order} */
     List<Integer> counting() {
         List<Integer> counting = new ArrayList<>(size());
         for (int t = 0; t < size(); t++) {
@@ -173,9 +173,9 @@ final class IndexedHistory {
 
     IllegalArgumentException noTimestamp(int t, String neededFor) {
         return refusal(
-                "T" + t + (isUnknown(t) ? ", whose outcome is unknown but seems to have been read," : "")
+                "T" + t + (isUnknown(t) ? ", whose outcome is unknown but whose write seems to have been read," : "")
                         + " has no timestamp, which is needed for " + neededFor
-                        + "; record the one that the database gave it, or use lists and byDependencies",
+                        + "; record the timestamp that the database assigned, or use lists and byDependencies",
                 t);
     }
 
@@ -188,7 +188,9 @@ final class IndexedHistory {
     Anomaly unfounded(int reader, Step<?, ?> read, Object value, @Nullable Written written) {
         if (written == null) {
             return anomaly(
-                    Kind.NEVER_WRITTEN, "T" + reader + " " + read + ", but nobody wrote " + value + " there", reader);
+                    Kind.NEVER_WRITTEN,
+                    "T" + reader + " " + read + ", but no transaction wrote " + value + " to that key",
+                    reader);
         }
         if (get(written.by).status() == Status.ABORTED) {
             return anomaly(
@@ -207,7 +209,7 @@ final class IndexedHistory {
     Anomaly anomaly(Kind kind, Order needs, String why, int... involved) {
         String under = switch (needs) {
             case ANY -> "";
-            case CLIENT -> " (needs the order of a client)";
+            case CLIENT -> " (needs client order)";
             case REAL_TIME -> " (strict: needs real time)";
         };
         List<Transaction<?, ?>> those = new ArrayList<>();

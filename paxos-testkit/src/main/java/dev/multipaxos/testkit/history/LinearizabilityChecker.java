@@ -95,7 +95,7 @@ public final class LinearizabilityChecker<S extends @Nullable Object, C, R exten
                 Verdict.Kind.LINEARIZABLE,
                 order,
                 steps,
-                "linearizable: one order explains the answers of " + order.size() + " operations in "
+                "linearizable: one order explains the results of " + order.size() + " operations in "
                         + partitions.size() + " partitions; " + steps + " steps");
     }
 
@@ -109,9 +109,9 @@ public final class LinearizabilityChecker<S extends @Nullable Object, C, R exten
                 steps,
                 "UNDECIDED: " + steps + " steps were not enough for partition " + partition + ", " + all.size()
                         + " operations, " + open
-                        + " of them without an answer; allow more with the argument stepsMax of the constructor"
-                        + " LinearizabilityChecker(specification, stepsMax), divide the object into more partitions,"
-                        + " or let fewer calls overlap or end without an answer");
+                        + " of them without a response; raise stepsMax in LinearizabilityChecker(specification,"
+                        + " stepsMax), divide the object into more partitions, or reduce the number of calls that"
+                        + " overlap or end without a response");
     }
 
     /**

@@ -59,7 +59,7 @@ final class ListArrows {
         for (Written own = read.own(); own != null; own = own.previous) {
             if (--at < 0 || !elements.get(at).equals(own.value)) {
                 return history.anomaly(
-                        Kind.OWN_WRITES, read.told() + ", which does not end with what it had appended", read.by());
+                        Kind.OWN_WRITES, read.told() + ", which does not end with its own appends", read.by());
             }
         }
         for (int i = 0; i < elements.size(); i++) {
@@ -122,7 +122,7 @@ final class ListArrows {
             if (!last.isLast) {
                 return history.anomaly(
                         Kind.G1B,
-                        read.told() + ", without what T" + last.by + " appended after " + last.value,
+                        read.told() + ", without the elements that T" + last.by + " appended after " + last.value,
                         last.by,
                         read.by());
             }
@@ -141,7 +141,8 @@ final class ListArrows {
     }
 
     /**
-     * Orders effective appends that no read shows after all appends that were read, and after the readers of all those.
+     * Adds the edges for appends that took effect but appear in no read. They come after all appends that were read,
+     * and after the reads that saw the longest list.
      */
     private void drawUnread() {
         Map<Integer, Written> unread = new HashMap<>();

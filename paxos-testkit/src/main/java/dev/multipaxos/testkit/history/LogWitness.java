@@ -8,9 +8,9 @@ import java.util.Map;
 
 /**
  * Records the log position at which each command was executed and each read ran, for the {@link WitnessChecker}. A
- * position is a slot and an index within its batch. Every replica may report everything that it executes, in any order
- * and again after a restart, because duplicate reports count once. Do not report commands that are in the log but were
- * <i>not</i> executed, such as a retry that its session deduplicated.
+ * position is a slot and an index within its batch. Every replica may report every command that it executes, in any
+ * order and again after a restart, because duplicate reports count once. Do not report commands that are in the log but
+ * were <i>not</i> executed, such as a retry that its session deduplicated.
  *
  * <p>Not thread-safe.
  */
@@ -37,7 +37,7 @@ public final class LogWitness {
 
         @Override
         public String toString() {
-            return (isRead ? "behind slot " : "in slot ") + slot + (index == WHOLE_SLOT ? "" : " index " + index);
+            return (isRead ? "after slot " : "in slot ") + slot + (index == WHOLE_SLOT ? "" : " index " + index);
         }
     }
 

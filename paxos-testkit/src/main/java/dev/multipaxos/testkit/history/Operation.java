@@ -32,8 +32,8 @@ public record Operation<C, R extends @Nullable Object>(
     public Operation {
         if (outcome == null) {
             throw new IllegalArgumentException("operation " + id + " of client " + client + ", " + command
-                    + ", has no outcome, but null; say new Outcome.Executed<>() if it was executed and the answer is not"
-                    + " known, new Outcome.Unknown<>() if that is not known either");
+                    + ", has a null outcome; use new Outcome.Executed<>() if it was executed with an unknown"
+                    + " result, or new Outcome.Unknown<>() if it may not have been executed");
         }
         if (returnedAt < invokedAt || (returnedAt == NEVER && !(outcome instanceof Outcome.Unknown))) {
             throw new IllegalArgumentException("operation " + id + " was invoked at " + invokedAt

@@ -16,8 +16,8 @@ import org.jspecify.annotations.Nullable;
 final class Reads<C> {
 
     /**
-     * Only a command that makes up at least one in this many operations is worth verifying. That also limits such
-     * commands to this number.
+     * A command is worth verifying only if it makes up at least 1 / {@code COMMANDS_MAX} of the operations. At most
+     * this number of commands can therefore qualify.
      */
     private static final int COMMANDS_MAX = 10;
 
@@ -53,7 +53,9 @@ final class Reads<C> {
         return Set.copyOf(reliedOn);
     }
 
-    /** Returns whether the search relied on a wrong assumption, and resets, because the search then starts again. */
+    /**
+     * Returns whether the search relied on a wrong assumption. Resets the tracking, because the search then restarts.
+     */
     boolean wereWrong() {
         boolean were = wasWrong;
         wasWrong = false;

@@ -96,12 +96,13 @@ public final class Recorder<C, R extends @Nullable Object> {
 
     private synchronized void ended(long id, Outcome<R> outcome) {
         if (id < 0 || id >= operations.size()) {
-            throw new IllegalArgumentException("no operation has the id " + id + ": say invoked() before a call, and"
-                    + " take the id that it answers; " + operations.size() + " were invoked until now");
+            throw new IllegalArgumentException("no operation has the id " + id
+                    + ": call invoked() before each request and use the id that it returns; operations so" + " far: "
+                    + operations.size());
         }
         Operation<C, R> open = operations.get(Math.toIntExact(id));
         if (open.returnedAt() != Operation.NEVER) {
-            throw new IllegalStateException("it has returned already: " + open);
+            throw new IllegalStateException("the operation has already returned: " + open);
         }
         operations.set(
                 Math.toIntExact(id),

@@ -67,7 +67,7 @@ final class RegisterArrows {
             }
             trackPresence(written);
         }
-        boolean mayVanish = false; // if true, a read that finds the register absent proves nothing
+        boolean mayVanish = false; // If true, a read that finds the register absent adds no constraint.
         for (Written unknown : key.unknownWrites) {
             mayVanish |= history.mayHaveDeleted(unknown);
         }
@@ -112,7 +112,7 @@ final class RegisterArrows {
             return unfounded;
         }
         if (written.by == read.by()) {
-            return history.anomaly(Kind.OWN_WRITES, read.told() + " before it wrote that", read.by());
+            return history.anomaly(Kind.OWN_WRITES, read.told() + " before it wrote that value", read.by());
         }
         if (!written.isLast) {
             return history.anomaly(
@@ -121,14 +121,18 @@ final class RegisterArrows {
                     written.by,
                     read.by());
         }
-        graph.add(written.by, read.by(), Cause.WRITE_READ, (a, b) -> told(written) + ", and T" + b + " read that");
+        graph.add(
+                written.by, read.by(), Cause.WRITE_READ, (a, b) -> told(written) + ", and T" + b + " read that value");
         if (written.position + 1 < order.size()) {
             drawMissed(read, order.get(written.position + 1));
         }
         return null;
     }
 
-    /** A register is absent initially and after each deletion. A reader that also writes it is ordered by its write. */
+    /**
+     * Adds the edges for a read that found the register absent, as it is initially and after each deletion. A reader
+     * that also writes the register is ordered by its write.
+     */
     private void drawAbsent(Seen read) {
         Written missed = foundSince.getOrDefault(read.by(), presentSince);
         if (missed != null) {

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class Replay {
 
-    private static final String NEEDED_FOR = "its place in the replay";
+    private static final String NEEDED_FOR = "its position in the replay";
 
     /** The state of one key. */
     private static final class Cell {
@@ -113,8 +113,8 @@ final class Replay {
     static Anomaly conflict(IndexedHistory history, KeyHistory key, int a, int b) {
         return history.anomaly(
                 Kind.EQUAL_TIMESTAMPS,
-                "T" + a + " and T" + b + " both write at timestamp " + history.timestamp(a) + ", and " + key.name
-                        + " makes it matter which comes first",
+                "T" + a + " and T" + b + " both write at timestamp " + history.timestamp(a) + ", and they conflict on "
+                        + key.name,
                 a,
                 b);
     }
@@ -159,7 +159,7 @@ final class Replay {
             }
         }
         String has = key.isList ? Anomaly.shown(cell.elements) : Objects.toString(cell.value, "absent");
-        String why = "T" + t + " " + read + ", but at timestamp " + history.timestamp(t) + " it is " + has;
+        String why = "T" + t + " " + read + ", but at timestamp " + history.timestamp(t) + " the value is " + has;
         if (key.isList) {
             int same = 0;
             while (same < Math.min(seen.size(), cell.elements.size())
@@ -169,7 +169,7 @@ final class Replay {
             why += " (they differ from index " + same + " on)";
         }
         if (cell.writer < 0) {
-            return history.anomaly(Kind.WRONG_READ, why + ": nobody has written it yet", t);
+            return history.anomaly(Kind.WRONG_READ, why + ": no transaction has written the key yet", t);
         }
         boolean missesOwn =
                 cell.writer == t && (!key.isList || !seen.contains(cell.elements.get(cell.elements.size() - 1)));
@@ -198,7 +198,7 @@ final class Replay {
             long own = history.timestamp(t);
             if (own < least || (own == least && history.writes(t))) {
                 String but = own < least
-                        ? ", but has the higher timestamp: " + least + " against " + own
+                        ? ", but has the higher timestamp: " + least + " versus " + own
                         : ", but T" + t + " writes at the same timestamp, " + own;
                 return history.anomaly(Kind.TIMESTAMP_ORDER, order, precedence.reason(earlier, t) + but, earlier, t);
             }

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Searches for an order of operations that explains their results. Executed operations <i>must</i> be in the order,
  * between their invocation and their return. Operations of unknown outcome <i>may</i> be in it anywhere after their
- * invocation, and excused ones between their invocation and their return.
+ * invocation, and excused operations between their invocation and their return.
  *
  * <p>This is Wing and Gong's backtracking search ("Testing and verifying concurrent objects", 1993). The next operation
  * can be any that was invoked before the earliest pending return. If the specification contradicts its result, the

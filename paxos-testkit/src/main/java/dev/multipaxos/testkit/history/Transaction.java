@@ -42,11 +42,11 @@ public record Transaction<K, V>(
      */
     public Transaction {
         Objects.requireNonNull(status, "status");
-        Objects.requireNonNull(timestamp, "timestamp; say OptionalLong.empty() if there is none");
+        Objects.requireNonNull(timestamp, "timestamp; use OptionalLong.empty() if there is none");
         steps = List.copyOf(steps);
         if (status != Status.UNKNOWN && end < begin) {
             throw new IllegalArgumentException("the transaction " + steps + " of client " + client + " began at "
-                    + begin + " and cannot have ended at " + end + "; take both times from one clock that never falls");
+                    + begin + " and cannot have ended at " + end + "; take both times from the same monotonic clock");
         }
     }
 

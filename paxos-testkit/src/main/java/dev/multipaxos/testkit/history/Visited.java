@@ -13,9 +13,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The configurations that a {@link Search} has visited: the set of operations in the order and the resulting state.
- * Revisiting one yields nothing new. Neither does a visit that has used a superset of the optional operations, because
- * every continuation was also possible before. Without that rule, each choice of optional writes would be a separate
- * configuration.
+ * Revisiting a configuration cannot find a new order. The same holds for a visit that has used a superset of the
+ * optional operations, because every continuation was also possible before. Without that rule, each choice of optional
+ * writes would be a separate configuration.
  */
 final class Visited<S extends @Nullable Object> {
 
@@ -23,7 +23,8 @@ final class Visited<S extends @Nullable Object> {
     private static final int COMPARED_MAX = 30;
 
     /**
-     * A state and a bit set of required operations. Words before {@code from} are full, and omitted later ones empty.
+     * A state and a bit set of required operations. The words before {@code from} are full, and the words after the
+     * stored range are empty.
      */
     private static final class Place {
         private final int from;

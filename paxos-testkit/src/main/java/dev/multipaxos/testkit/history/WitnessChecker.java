@@ -18,12 +18,12 @@ import org.jspecify.annotations.Nullable;
  * <ul>
  *   <li><b>validity</b>: every executed command was requested, and was not executed before its request
  *   <li><b>exactly once</b>: a command with a response has exactly one position, a command of unknown outcome has at
- *       most one, and no two commands share one; a read with a response also has a position
+ *       most one, and no two commands share a position; a read with a response also has a position
  *   <li><b>definite failure</b>: a command reported as not executed was not executed
  *   <li><b>real time</b>: an operation that returned before another was invoked is ordered before it, and no response
  *       precedes its execution
- *   <li><b>answers</b>: clients received the results that the specification gives in log order, and reads change
- *       nothing
+ *   <li><b>answers</b>: clients received the results that the specification gives in log order, and reads do not change
+ *       the state
  * </ul>
  *
  * <p>Immutable: one checker may be used for many histories.
@@ -118,7 +118,7 @@ public final class WitnessChecker<S extends @Nullable Object, C, R extends @Null
                 before = entry;
                 Operation<C, R> operation = operations.get(entry.id());
                 if (operation == null) {
-                    violations.add("validity: nobody asked for #" + entry.id() + ", which was executed " + entry);
+                    violations.add("validity: no client requested #" + entry.id() + ", which was executed " + entry);
                     continue;
                 }
                 LogWitness.Entry first = places.putIfAbsent(entry.id(), entry);
@@ -135,7 +135,7 @@ public final class WitnessChecker<S extends @Nullable Object, C, R extends @Null
             }
             for (Operation<C, R> operation : history.operations()) {
                 if (operation.isExecuted() && !places.containsKey(operation.id())) {
-                    violations.add("exactly once: " + operation + " was answered, but was not executed");
+                    violations.add("exactly once: " + operation + " received a response, but was not executed");
                 }
             }
             return order;
@@ -149,11 +149,11 @@ public final class WitnessChecker<S extends @Nullable Object, C, R extends @Null
                 long at = log.timeOf(entry);
                 if (at < operation.invokedAt()) {
                     violations.add("validity: " + operation + " was executed " + entry + " at " + at
-                            + ", before it was asked for");
+                            + ", before it was requested");
                 }
                 if (at > operation.executedBy()) {
                     violations.add(
-                            "real time: " + operation + " was answered before it was executed " + entry + " at " + at);
+                            "real time: " + operation + " returned before it was executed " + entry + " at " + at);
                 }
             }
         }
@@ -164,7 +164,7 @@ public final class WitnessChecker<S extends @Nullable Object, C, R extends @Null
             for (Placed<C, R> placed : order) {
                 if (latest != null && placed.operation.executedBy() < latest.operation.invokedAt()) {
                     violations.add("real time: " + placed + " returned before the call of " + latest
-                            + ", but stands behind it");
+                            + ", but is ordered after it");
                 }
                 if (latest == null || placed.operation.invokedAt() > latest.operation.invokedAt()) {
                     latest = placed;
@@ -180,10 +180,10 @@ public final class WitnessChecker<S extends @Nullable Object, C, R extends @Null
                 S state = states.getOrDefault(partition, specification.initial());
                 Specification.Step<S, R> step = specification.step(state, operation.command());
                 if (!operation.mayGet(step.answer())) {
-                    violations.add("answers: " + placed + " should have been answered " + step.answer());
+                    violations.add("answers: " + placed + " should have returned " + step.answer());
                 }
                 if (placed.entry.isRead() && !step.state().equals(state)) {
-                    violations.add("answers: " + placed + " is no read, it changes the state from " + state + " to "
+                    violations.add("answers: " + placed + " is not a read: it changes the state from " + state + " to "
                             + step.state());
                 }
                 states.put(partition, placed.entry.isRead() ? state : step.state());

@@ -100,7 +100,7 @@ public final class ClusterSimulation {
         if (replay == null) {
             return simulation.run(events);
         }
-        replay.println("seed=" + seed + " drew " + simulation.describe());
+        replay.println("seed=" + seed + " selected " + simulation.describe());
         try {
             return simulation.traced().run(events);
         } catch (Violation e) {

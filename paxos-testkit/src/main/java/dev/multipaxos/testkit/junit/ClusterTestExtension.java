@@ -100,7 +100,7 @@ public final class ClusterTestExtension implements TestTemplateInvocationContext
         public void afterTestExecution(ExtensionContext context) {
             if (context.getExecutionException().isEmpty() && !cluster.hasRun()) {
                 failures.incrementAndGet();
-                throw new IllegalStateException("the test has shown nothing: it did not call ClusterSimulation.run");
+                throw new IllegalStateException("the test ran no simulation: it did not call ClusterSimulation.run");
             }
         }
     }

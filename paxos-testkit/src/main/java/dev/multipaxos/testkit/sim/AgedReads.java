@@ -46,8 +46,9 @@ final class AgedReads {
         CompletableFuture<@Nullable Void> unused = node.readAt(freshness, StateMachine.Context::slot, deadline)
                 .handle((found, failure) -> {
                     if (failure == null && found < needed) {
-                        simulation.found(new AssertionError("reads: one that is " + freshness + " ran at node "
-                                + node.id() + " behind slot " + found + ", and has to see slot " + needed));
+                        simulation.found(
+                                new AssertionError("reads: a read with freshness " + freshness + " ran at node "
+                                        + node.id() + " after slot " + found + ", but must see slot " + needed));
                     }
                     return null;
                 });

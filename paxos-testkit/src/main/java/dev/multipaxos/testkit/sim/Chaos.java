@@ -9,10 +9,10 @@ import java.util.SortedSet;
 import java.util.SplittableRandom;
 import java.util.stream.Stream;
 
-/** Does, from time to time, one of the things that a seed drew. What it breaks, it mends after a while. */
+/** Injects the faults that the seed selected at random intervals, and repairs them after a while. */
 final class Chaos {
 
-    /** Those faults that happen at a moment; the others belong to a message, a disk or a clock. */
+    /** The faults that are injected at a point in time. The other faults are properties of a message, disk or clock. */
     private static final List<Fault> AT_A_MOMENT = List.of(
             Fault.ONE_WAY_CUT,
             Fault.PARTITION,
@@ -59,9 +59,11 @@ final class Chaos {
     private final SplittableRandom schedule;
     private final SimulatedNetwork network;
     private final List<Fault> drawn;
-    private final SplittableRandom handing; // of its own, so that runs without hand-overs are what they were
+    // A separate generator, so that leadership transfers do not affect other random choices.
+    private final SplittableRandom handing;
 
-    private SplittableRandom random; // of the strike, so that one that is skipped changes no other
+    // The current strike's generator, so that skipping a strike does not change the others.
+    private SplittableRandom random;
     private int strikes;
 
     Chaos(
@@ -101,12 +103,12 @@ final class Chaos {
         }
     }
 
-    /** {@return how many strikes there were, those that were skipped included} */
+    /** {@return the number of strikes (fault injections) so far, including skipped strikes} */
     int strikes() {
         return strikes;
     }
 
-    /** Plans the next fault, if the seed drew any that is planned. */
+    /** Schedules the next strike, if the seed selected any fault that is injected at a point in time. */
     void plan() {
         if (!drawn.isEmpty()) {
             simulation.later(schedule.nextInt(2 * swarm.chaosMicros()), this::strike);
@@ -159,11 +161,14 @@ final class Chaos {
             case PAUSE -> node.pauseUntil(simulation.now() + duration());
             case CLOCK_JUMP -> node.clock().setWallClock(random.nextInt(40_000) - 20_000);
             case NEW_MEMBERS -> simulation.changes().strike(node, random);
-            default -> throw new IllegalStateException(fault + " happens at no moment");
+            default -> throw new IllegalStateException(fault + " cannot be scheduled");
         }
     }
 
-    /** Where clocks jump, the outage also lasts longer than a session's timeout, as far as the wall clocks show. */
+    /**
+     * Cuts the power of all nodes. If clock jumps are enabled, the wall clocks also advance by more than the session
+     * timeout.
+     */
     private void losePowerEverywhere() {
         simulation.nodes().forEach(each -> down(each, true));
         if (swarm.has(Fault.CLOCK_JUMP)) {
@@ -171,7 +176,7 @@ final class Chaos {
         }
     }
 
-    /** From a moment to several elections. */
+    /** Returns a random duration between one microsecond and ten election timeouts. */
     private long duration() {
         return 1L + random.nextInt(10 * swarm.parameters().electionTicks() * Swarm.TICK_MICROS);
     }
@@ -187,7 +192,7 @@ final class Chaos {
         }
     }
 
-    /** One after the other, and let go in another order. */
+    /** Clogs the nodes one after another, and unclogs them in a different order. */
     private void swizzle() {
         long step = duration() / 4 + 1;
         long allClogged = simulation.now() + step * swarm.quorums().voters();
@@ -218,7 +223,7 @@ final class Chaos {
         }
     }
 
-    /** To a leader rather than to anybody else, since it is the one who is answered. */
+    /** Delays one kind of message to one node. A leader is preferred, because it receives most responses. */
     private void delayMessages(SimulatedNode node) {
         Class<? extends Message> kind = LATE_KINDS.get(random.nextInt(LATE_KINDS.size()));
         boolean toLeader = random.nextBoolean();
@@ -249,7 +254,10 @@ final class Chaos {
         });
     }
 
-    /** What was granted may arrive when it is over, and who granted it may have been started again meanwhile. */
+    /**
+     * Delays lease grants, so that they may arrive after they have expired. The granting nodes may also restart in the
+     * meantime.
+     */
     private void delayGrants() {
         long heartbeat = (long) swarm.parameters().heartbeatTicks() * Swarm.TICK_MICROS;
         long election = (long) swarm.parameters().electionTicks() * Swarm.TICK_MICROS;
@@ -276,7 +284,10 @@ final class Chaos {
         });
     }
 
-    /** Others may choose without the two; the one hears what, and is then asked to vote for what its leader proposed before. */
+    /**
+     * Delays prepares and accepts to one voter, and cuts the leader off from all other nodes. Those nodes may choose
+     * values without the two. The voter learns these values, and then receives its old leader's earlier proposals.
+     */
     private void delayVoter(SimulatedNode voter) {
         long election = (long) swarm.parameters().electionTicks() * Swarm.TICK_MICROS;
         long lasts = (3L + random.nextInt(6)) * election;
@@ -296,7 +307,7 @@ final class Chaos {
         }
     }
 
-    /** {@return the ballot that a message makes its receiver give up lower ones for} */
+    /** {@return the ballot in a message, which makes its receiver abandon all lower ballots} */
     private static Ballot told(Message message) {
         if (message instanceof Message.Prepare prepare) {
             return prepare.ballot();
@@ -310,7 +321,7 @@ final class Chaos {
         return Ballot.ZERO;
     }
 
-    /** At once, in the middle of what the disk does next, or soon after it gives a file its name. */
+    /** Cuts a node's power immediately, during one of its next disk operations, or soon after it renames a file. */
     private void losePower(SimulatedNode node) {
         if (random.nextBoolean()) {
             down(node, true);
@@ -328,7 +339,7 @@ final class Chaos {
         }
     }
 
-    /** The power fails, comes back, and fails again before the node is up. */
+    /** Cuts a node's power, and cuts it again while the node is starting. */
     private void losePowerAtStart(SimulatedNode node) {
         if (node.isUp()) {
             simulation.crash(node, true);
@@ -345,8 +356,8 @@ final class Chaos {
     }
 
     /**
-     * It lasts for long, so that a node also starts, or begins a segment, on a full disk. Often there is room for a little more
-     * than nothing: the node is to notice before a write fails.
+     * Fills a node's disk for a long time, so that the node may also start or create a segment on a full disk. Often a
+     * little space is left, because the node should notice the shortage before a write fails.
      */
     private void fillDisk(SimulatedNode node) {
         if (random.nextBoolean()) {
@@ -357,8 +368,9 @@ final class Chaos {
     }
 
     /**
-     * Some damage at once, or in one of the next writes; where too many disks would be hit, one that was already. Often the node
-     * must then show it. A cluster is founded first: that takes more nodes than go on later.
+     * Corrupts a disk, either immediately or in one of its next writes. If that would affect too many disks, picks a
+     * disk that is already corrupt. Often the node then loses power, which exposes the corruption. Corruption starts
+     * only after bootstrap, which needs more nodes than normal operation.
      */
     private void damage(Fault fault, SimulatedNode drawn) {
         boolean founded = simulation.nodes().stream().allMatch(SimulatedNode::isConfirmed);
@@ -400,7 +412,10 @@ final class Chaos {
         }
     }
 
-    /** Nothing is chosen for a while, so that who loses a vote must not know what it was worth. */
+    /**
+     * Delays the votes to the leader, so that no value is chosen for a while. A node that loses a vote then cannot know
+     * whether that vote was needed.
+     */
     private void holdBackVotes() {
         for (SimulatedNode leader : simulation.nodes()) {
             if (leader.isLeader() && !network.isDelaying()) {
