@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 /** A thread that runs tasks sequentially. It starts with the first task and ends with {@link #close}. */
 final class BackgroundThread implements Executor, Closeable {
     private final ExecutorService executor;
-    private volatile @Nullable Thread thread; // null until the first task
+    private volatile @Nullable Thread thread; // Null until the first task.
 
     BackgroundThread(String name) {
         executor = Executors.newSingleThreadExecutor(work -> {

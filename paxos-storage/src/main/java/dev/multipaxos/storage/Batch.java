@@ -26,7 +26,7 @@ final class Batch {
     private final int bootCount;
     private final ContentCipher cipher;
     private ByteBuffer header = direct(4096);
-    private final ByteBuffer rest = direct(SegmentHeader.COPY_BYTES); // zeros
+    private final ByteBuffer rest = direct(SegmentHeader.COPY_BYTES); // Zeros that pad the rest of a page.
     private ByteBuffer[] sources = new ByteBuffer[0];
 
     Batch(GroupMarks previousMarks, long bootCount, ContentCipher cipher) {

@@ -21,7 +21,7 @@ final class ContentCipher {
 
     private final Keyring keys;
     private final byte[] nonce = new byte[NONCE_BYTES];
-    private @Nullable Cipher cipher; // created lazily, because most storages are not encrypted
+    private @Nullable Cipher cipher; // Created lazily, because most storages are not encrypted.
     private @Nullable Encryption last;
     private @Nullable SecretKey keyOfLast;
 

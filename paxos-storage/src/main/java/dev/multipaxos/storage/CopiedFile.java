@@ -9,15 +9,15 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A small file that holds the same thing twice, each with a CRC, so that one bad sector does not lose it. It is replaced as
- * a whole: a crash leaves the old one or the new one.
+ * A small file that holds two copies of its content, each with a CRC, so that one bad sector does not destroy it. The
+ * file is replaced atomically: a crash leaves either the old or the new version. Each copy has this layout:
  *
  * <pre>
- *  0 magic u64   8 format u16   10 minimum reader u16   12 payload length u32   16 payload …   CRC u32
+ * 0 magic u64   8 format u16   10 minimum reader u16   12 payload length u32   16 payload …   CRC u32
  * </pre>
  *
- * the first copy at 0, the second at half the file's size, a multiple of 4,096. This head is the same in every format, so
- * that a later one can be told from damage.
+ * <p>The first copy starts at offset 0. The second starts at half the file's size, which is a multiple of 4,096. The
+ * header is the same in every format, so that a later format can be distinguished from corruption.
  */
 final class CopiedFile {
     static final String TEMPORARY = ".new";
@@ -39,12 +39,11 @@ final class CopiedFile {
     }
 
     /**
-     * What was read.
-     *
+     * The content of the file.
      * @param path the file, for messages
      * @param payload the payload, from its position to its limit
-     * @param whole false if one of the copies is damaged
-     * @param format the format in which it was written
+     * @param whole false if one of the copies is corrupt
+     * @param format the format in which the file was written
      */
     record Content(String path, ByteBuffer payload, boolean whole, int format) {}
 
@@ -57,17 +56,17 @@ final class CopiedFile {
                     || size % (2 * PAGE_BYTES) != 0
                     || size > BYTES_MAX
                     || !window.holds(0, (int) size)) {
-                throw Failures.damaged(path, "its size, " + size + " bytes, is not one that this file can have");
+                throw Failures.damaged(path, "its size, " + size + " bytes, is not valid for this file");
             }
             ByteBuffer pages = window.buffer();
             int half = (int) size / 2;
             boolean first = isWhole(pages, 0, half);
             boolean second = isWhole(pages, half, half);
             if (!first && !second) {
-                throw Failures.damaged(path, "both copies of what it holds are damaged");
+                throw Failures.damaged(path, "both copies of its content are corrupt");
             }
             if (first && second && !meaning(pages, 0).equals(meaning(pages, half))) {
-                throw Failures.damaged(path, "its two copies are whole but differ, so one is of another time");
+                throw Failures.damaged(path, "its two copies are intact but differ, so one of them is stale");
             }
             int at = first ? 0 : half;
             int minimumReader = pages.getShort(at + 10) & 0xFFFF;

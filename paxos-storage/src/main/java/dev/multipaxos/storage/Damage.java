@@ -20,10 +20,10 @@ record Damage(String path, long offset) {
             visitor.damaged(group, slotFrom, slotTo, round, node);
         } catch (StorageException e) {
             throw e.code() == Code.DAMAGED
-                    ? Failures.damaged(path, offset, "the record is not what was written", e)
+                    ? Failures.damaged(path, offset, "the record differs from what was written", e)
                     : e;
         } catch (IOException e) {
-            throw Failures.damaged(path, offset, "the record is not what was written", e);
+            throw Failures.damaged(path, offset, "the record differs from what was written", e);
         }
     }
 

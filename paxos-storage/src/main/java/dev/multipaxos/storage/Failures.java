@@ -6,10 +6,11 @@ import java.io.IOException;
 import java.nio.channels.ClosedChannelException;
 import org.jspecify.annotations.Nullable;
 
-/** The sentences that an operator reads, each with what to do. */
+/** Creates the storage exceptions. Each message states the problem and the action that the operator should take. */
 final class Failures {
     private static final String REPLACE =
-            " If you cannot bring the disk back as it was, this member is lost; the others go on as long as they are a majority.";
+            " If you cannot restore the disk to its previous state, this member is lost; the other members"
+                    + " continue as long as they are a majority.";
 
     private Failures() {}
 
@@ -17,7 +18,7 @@ final class Failures {
         return new StorageException(
                 Code.DAMAGED,
                 file + ": offset " + offset + ": " + what
-                        + ", though this was durable: the disk has lost or changed it." + REPLACE,
+                        + ", although the data was durable: the disk has lost or changed it." + REPLACE,
                 cause);
     }
 
@@ -25,8 +26,8 @@ final class Failures {
         return damaged(
                 file,
                 offset,
-                "the record is not what was written, and what it was cannot be told from the records around it, so what this"
-                        + " node has promised and accepted is lost",
+                "the record differs from what was written and cannot be reconstructed from the surrounding"
+                        + " records, so this node's promises and votes are lost",
                 null);
     }
 
@@ -37,7 +38,7 @@ final class Failures {
     static StorageException notUnderstood(String where, IOException cause) {
         return new StorageException(
                 Code.DAMAGED,
-                where + ": the record is as it was written but cannot be understood: " + cause.getMessage()
+                where + ": the record is intact but cannot be understood: " + cause.getMessage()
                         + ". Start the version that wrote it, or a later one.",
                 cause);
     }
@@ -58,9 +59,8 @@ final class Failures {
     static StorageException inUse(String file) {
         return new StorageException(
                 Code.IN_USE,
-                file
-                        + " is locked: another process, or another node in this one, uses the directory. Close that one first, or, if it"
-                        + " is another member, give each member a directory of its own.",
+                file + " is locked: another process, or another node in this process, uses the directory. Close"
+                        + " that one first, or, if it is another member, give each member its own directory.",
                 null);
     }
 
@@ -68,11 +68,12 @@ final class Failures {
         return new StorageException(
                 Code.IO_FAILED,
                 file + ": " + cause
-                        + ". What was written last may not be on the disk. Check the disk and its free space, then restart the process.",
+                        + ". The last writes may not be on the disk. Check the disk and its free space, then restart"
+                        + " the process.",
                 cause);
     }
 
-    // of keys: nothing is damaged, and nothing was changed
+    // ---- key errors: no data is corrupt, and no file was changed
 
     static StorageException keyMissing(String file, String id, boolean hasKeys) {
         return new StorageException(
@@ -88,8 +89,9 @@ final class Failures {
     static StorageException keyWrong(String file, String id) {
         return new StorageException(
                 Code.MISSING_FILE,
-                file + " was encrypted with another key than the one that now has the id '" + id
-                        + "'. Put back the one that had it, and give the newer one an id of its own. Nothing was changed.",
+                file + " was encrypted with a different key than the one that now has the id '" + id
+                        + "'. Restore the original key under that id, and give the newer key its own id. Nothing was"
+                        + " changed.",
                 null);
     }
 
@@ -102,7 +104,7 @@ final class Failures {
                 cause);
     }
 
-    /** {@return the message of {@link #keysUnread} without the parts that only concern a start} */
+    /** {@return the message of {@link #keysUnread} without the parts that apply only at startup} */
     static String keyProblem(StorageException unread) {
         return String.valueOf(unread.getMessage()).replaceAll("^[A-Z_]+: |\\. Nothing was changed\\.$", "");
     }
@@ -111,35 +113,35 @@ final class Failures {
         return new StorageException(
                 Code.MISSING_FILE,
                 file + " is not encrypted, and the storage was opened with FileStorage.withEncryptionRequired()."
-                        + " If this member has run without encryption, start it without that setting and finish the key"
-                        + " rotation first. Otherwise somebody has put the file there: do not trust this directory, and"
-                        + " replace the member. Nothing was changed.",
+                        + " If this member has run without encryption, start it without that setting and finish the"
+                        + " key rotation first. Otherwise the file was put there by another party: do not trust this"
+                        + " directory, and replace the member. Nothing was changed.",
                 null);
     }
 
-    // of snapshots: the journal is not concerned, and other members have others
+    // ---- snapshot errors: the journal is not affected, and other members have their own snapshots
 
     static StorageException damagedSnapshot(String file, long offset, String what, @Nullable Throwable cause) {
         return new StorageException(
                 Code.DAMAGED,
                 file + ": offset " + offset + ": " + what
-                        + ": the disk has lost or changed it. Nothing else is touched; the next snapshot, or one of another"
-                        + " member, replaces it.",
+                        + ": the disk has lost or changed it. No other data is affected; the next snapshot, or a"
+                        + " snapshot from another member, replaces it.",
                 cause);
     }
 
     static StorageException forgedSnapshot(String file, long offset) {
-        return damagedSnapshot(file, offset, "it was changed by somebody who does not have the key", null);
+        return damagedSnapshot(file, offset, "it was modified without the key", null);
     }
 
     static StorageException unreadSnapshot(String file, long offset, IOException cause) {
         return cause instanceof ClosedChannelException
-                ? failedSnapshot(file, cause) // closed under the reader, by an interrupt or with the storage
+                ? failedSnapshot(file, cause) // An interrupt or the closing of the storage closed the channel.
                 : new StorageException(
                         Code.IO_FAILED,
                         file + ": offset " + offset + ": cannot be read (" + cause
-                                + "). It stays, and is tried again while it is needed; the next snapshot, or one of another"
-                                + " member, replaces it: check the disk.",
+                                + "). The file is kept and retried while it is needed; the next snapshot, or a"
+                                + " snapshot from another member, replaces it: check the disk.",
                         cause);
     }
 
@@ -155,7 +157,8 @@ final class Failures {
         return new StorageException(
                 Code.IO_FAILED,
                 file + ": " + cause
-                        + ". This snapshot is given up, the journal goes on: check the disk and its free space.",
+                        + ". This snapshot is abandoned, and the journal is not affected: check the disk and its free"
+                        + " space.",
                 cause);
     }
 

@@ -38,7 +38,7 @@ final class Balance {
     private final Peers peers;
     private final long electionNanos;
     private long load;
-    private long unevenLooks; // in a row
+    private long unevenLooks; // The number of consecutive checks that found an imbalance.
 
     Balance(HostParts host, Peers peers) {
         this.host = host;

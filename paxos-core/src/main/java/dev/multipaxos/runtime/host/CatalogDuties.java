@@ -34,7 +34,7 @@ final class CatalogDuties implements Tenant {
     private final ArrayDeque<CatalogCommand> reports = new ArrayDeque<>();
     private volatile boolean rung = true;
     private int reporting;
-    private String refusal = ""; // why the last change of the hosts failed
+    private String refusal = ""; // The reason why the last membership change of the catalog failed.
     private boolean hasAnnounced;
     private boolean isCurrent;
     private @Nullable MembershipChange change;
@@ -123,7 +123,7 @@ final class CatalogDuties implements Tenant {
 
     private void sayWhyNot(String why) {
         if (!why.isEmpty() && !why.equals(refusal)) {
-            LOG.warn("host {} cannot change who the hosts are, and goes on trying: {}", host.self(), why);
+            LOG.warn("host {} cannot change the set of hosts and will retry: {}", host.self(), why);
         }
         refusal = why;
     }

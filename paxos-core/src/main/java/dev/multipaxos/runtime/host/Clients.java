@@ -55,7 +55,7 @@ final class Clients {
             } else if (message instanceof ClientMessage.Locate question) {
                 onLocate(connection, question);
             } else {
-                throw new WireException("it names no group: hosts are called with HostClient", null);
+                throw new WireException("the request names no group; use HostClient to call a host", null);
             }
         } catch (WireException e) {
             close(connection, e);
@@ -91,7 +91,8 @@ final class Clients {
     }
 
     /**
-     * Rejects other requests: a node would change its members for a client, but the catalog manages those of a group.
+     * Returns the id of a command or query, and rejects all other requests. A node would otherwise change its
+     * membership for a client, but the membership of a group is managed by the catalog.
      */
     private static long idOfCall(ClientMessage message) throws WireException {
         if (message instanceof ClientMessage.Submit submit) {
@@ -99,7 +100,7 @@ final class Clients {
         } else if (message instanceof ClientMessage.Query query) {
             return query.id();
         }
-        throw new WireException("the groups of a host take only commands and queries", null);
+        throw new WireException("the groups of a host accept only commands and queries", null);
     }
 
     /** Responds like a member that knows no leader, so that the client looks up the group again. */
@@ -147,7 +148,9 @@ final class Clients {
 
     // ---- group lookup
 
-    /** The catalog here may lag, so only a linearizable read of it shows that there is no such group. */
+    /**
+     * Responds to a lookup. The local catalog may lag, so a group is reported as absent only after a linearizable read.
+     */
     private void onLocate(long connection, ClientMessage.Locate question) {
         ClientMessage.Located known = locate(question);
         if (known.group() != 0 || question.name().length() > GroupType.NAME_BYTES_MAX) {
@@ -158,7 +161,7 @@ final class Clients {
         }
     }
 
-    /** One read serves all earlier lookups, so that clients cannot exhaust the catalog's budget for calls. */
+    /** Starts one read for all waiting lookups, so that clients cannot exhaust the catalog's request budget. */
     private void readCatalog() {
         if (readsCatalog || doubts.isEmpty()) {
             return;
@@ -180,7 +183,7 @@ final class Clients {
         if (failure == null) {
             asked.forEach(doubt -> send(doubt.connection(), locate(doubt.question())));
         } else {
-            LOG.debug("host {} cannot tell clients which groups there are: {}", host.self(), failure.getMessage());
+            LOG.debug("host {} cannot respond to group lookups from clients: {}", host.self(), failure.getMessage());
         }
         readCatalog();
     }

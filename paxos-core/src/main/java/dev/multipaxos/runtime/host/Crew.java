@@ -19,7 +19,7 @@ public final class Crew implements Job {
     final class Task {
         private final Tenant group;
         private final Work work;
-        private final AtomicInteger wishes = new AtomicInteger(); // positive while it is queued or worked on
+        private final AtomicInteger wishes = new AtomicInteger(); // Positive while the task is queued or running.
 
         private Task(Tenant group, Work work) {
             this.group = group;
@@ -49,7 +49,7 @@ public final class Crew implements Job {
                 group.failed(thrown);
             } finally {
                 NodeLog.speakFor(null);
-                Thread.interrupted(); // an interrupt left by the application would close the next file channel
+                Thread.interrupted(); // A leftover interrupt would close the next file channel.
             }
             if (wishes.addAndGet(-served) > 0) {
                 add(this);
@@ -99,7 +99,7 @@ public final class Crew implements Job {
 
     private synchronized void add(Task task) {
         queue.add(task);
-        notify(); // any thread can do any task
+        notify(); // Any thread can run any task.
     }
 
     /** Stops the threads after their current tasks. */
@@ -137,7 +137,8 @@ public final class Crew implements Job {
             try {
                 wait();
             } catch (InterruptedException e) {
-                // Interrupts are not used to stop these threads; the application may have kept one and interrupted it.
+                // Interrupts do not stop these threads. The application may have kept a reference to this thread and
+                // interrupted it.
             }
         }
         return finished ? null : queue.remove();

@@ -22,7 +22,10 @@ import java.util.function.Consumer;
 record Crews(
         Crew apply, Crew catalog, Crew check, Crew catchUp, Crew transfer, Crew smallSnapshots, Crew largeSnapshots) {
 
-    /** Without stores, a hung state machine can access the storage only while it is being opened or restored. */
+    /**
+     * Creates the pools. If no state machine has a store, a hung state machine can access the storage only while it is
+     * being opened or restored.
+     */
     Crews(boolean hasStores) {
         this(
                 new Crew(

@@ -8,18 +8,18 @@ import dev.multipaxos.wire.GroupEntry.Placement;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
-/** What others may see of a group without asking the loop, which alone changes it. */
+/** The state of a group that other threads can read directly. Only the loop changes it. */
 final class GroupView {
 
-    private volatile int leader; // its host; 0 if none is known
-    private volatile long sinceNanos; // since when that is so
+    private volatile int leader; // The leader's host, or 0 if no leader is known.
+    private volatile long sinceNanos; // The time at which the leader last changed.
     private volatile long chosenUpTo;
     private volatile long behindSlots;
     private volatile long slotsPerSecond;
     private long countedUpTo;
     private long triedNanos;
-    private boolean wasNamed; // to the listener, for having no leader
-    private int handOvers; // that were tried since the leader is the same
+    private boolean wasNamed; // Whether the listener was notified that there is no leader.
+    private int handOvers; // The number of leadership transfers attempted under the current leader.
 
     GroupView(long nowNanos) {
         this.sinceNanos = nowNanos;
@@ -55,7 +55,7 @@ final class GroupView {
         return leader;
     }
 
-    /** A second has passed. */
+    /** Updates the rate of chosen slots. It is called once a second. */
     void count() {
         if (slotsPerSecond != 0 || chosenUpTo != countedUpTo) {
             slotsPerSecond = chosenUpTo - countedUpTo;
@@ -63,12 +63,12 @@ final class GroupView {
         }
     }
 
-    /** {@return what it adds to the load of the host that leads} */
+    /** {@return the load that this group adds to its leader's host} */
     long weight() {
         return 1 + slotsPerSecond / 10;
     }
 
-    /** {@return whether it has had no leader for so long; once for each time} */
+    /** {@return whether the group has had no leader for the given time; true only once per leaderless period} */
     boolean takeLeaderless(long nowNanos, long forNanos) {
         boolean isNews = leader == 0 && !wasNamed && nowNanos - sinceNanos >= forNanos;
         wasNamed |= isNews;
@@ -76,8 +76,8 @@ final class GroupView {
     }
 
     /**
-     * {@return whether the leader has led long enough to try a hand-over: twice as long after each one that came to
-     * nothing}
+     * {@return whether the leader has led long enough to attempt a leadership transfer; the delay doubles after each
+     * failed attempt}
      */
     boolean takeHandOver(long nowNanos, long afterNanos) {
         long led = nowNanos - sinceNanos;

@@ -38,8 +38,8 @@ final class Groups {
     private final Map<Integer, HostedGroup<?, ?, ?>> byId = new ConcurrentHashMap<>();
     private final ArrayDeque<HostedGroup<?, ?, ?>> unfounded = new ArrayDeque<>();
     private final ArrayDeque<HostedGroup<?, ?, ?>> awaited = new ArrayDeque<>();
-    private final Map<HostedGroup<?, ?, ?>, Long> arriving = new LinkedHashMap<>(); // values are start times
-    private final Set<Integer> ending = new HashSet<>(); // groups whose local deletion was or will be reported
+    private final Map<HostedGroup<?, ?, ?>, Long> arriving = new LinkedHashMap<>(); // Values are start times.
+    private final Set<Integer> ending = new HashSet<>(); // The groups whose local deletion was or will be reported.
     private boolean isCurrent;
 
     Groups(HostLoop loop, HostParts host) {
@@ -111,19 +111,19 @@ final class Groups {
     }
 
     /**
-     * Opens a group immediately if the journal has it. Other groups wait until the catalog is known to be current:
-     * after a crash it may list a placement that has ended and was deleted, whose member would restart without its
-     * promises.
+     * Opens a group immediately if the journal contains it. Other groups wait until the catalog is known to be current.
+     * After a crash, the catalog may still list a placement that has ended and was deleted, and that member would
+     * restart without its promises.
      */
     private void add(GroupEntry entry, Placement own) {
         HostedType<?, ?, ?> type = types.get(entry.type());
         if (type == null) {
             String missing = "group \"" + entry.name() + "\" on host " + host.self() + " is of type \"" + entry.type()
-                    + "\", and this start knows only " + types.keySet() + ": add it with types(…)";
+                    + "\", but the host was started with only " + types.keySet() + ": add it with types(…)";
             if (host.journal().has(own.number())) {
                 throw new IllegalStateException(missing);
             }
-            // It was placed here before the catalog knew of this start.
+            // The group was placed here before the catalog learned which types this run supports.
             LOG.atLevel(host.herald().level(Level.WARN)).log("{}, or move the group. It does not run here", missing);
             return;
         }
@@ -164,7 +164,9 @@ final class Groups {
         host.storage().delete(number, () -> host.herald().tell(listener -> listener.groupLeft(name, number)));
     }
 
-    /** Called when the catalog has executed a command of this run, and hence everything that earlier runs acted on. */
+    /**
+     * Called when the catalog has executed a command of this run, and hence all commands that earlier runs acted on.
+     */
     void onCurrent() {
         follow();
         Set<Integer> kept = all().stream().map(group -> group.own().number()).collect(Collectors.toSet());

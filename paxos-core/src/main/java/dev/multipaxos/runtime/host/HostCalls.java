@@ -41,7 +41,7 @@ public final class HostCalls {
     private final HostParts host;
     private final Catalog catalog;
     private final BooleanSupplier isExecuting;
-    private final Map<String, Integer> early = new ConcurrentHashMap<>(); // number of waiting calls, by unopened group
+    private final Map<String, Integer> early = new ConcurrentHashMap<>(); // Waiting calls per unopened group.
 
     HostCalls(HostLoop loop) {
         this.loop = loop;
@@ -57,7 +57,8 @@ public final class HostCalls {
     }
 
     /**
-     * A replica count below three is permanent, so joining hosts and those missing from a lagging catalog count too.
+     * Determines the number of replicas. A count below three is permanent, so this also counts joining hosts and hosts
+     * that a lagging catalog does not list yet.
      */
     private CompletableFuture<Integer> replicas(int wanted) {
         if (wanted > 0 || hosts().size() >= REPLICAS) {
@@ -73,16 +74,14 @@ public final class HostCalls {
 
     /** Implements {@link dev.multipaxos.PaxosHost#remove}. */
     public CompletableFuture<Integer> remove(String name, boolean force) {
-        return told(
-                () -> ask(() -> new CatalogCommand.Remove(name, force))
-                        .thenCompose(
-                                id -> until(
-                                        id,
-                                        () -> catalog.group(id) == null
-                                                && loop.groups().get(id) == null,
-                                        host.timing().callDeadline(),
-                                        () -> "group \"" + name
-                                                + "\" is being removed, and its name is free when most of its hosts have heard that. If they are lost for good, use forceRemove")));
+        return told(() -> ask(() -> new CatalogCommand.Remove(name, force))
+                .thenCompose(id -> until(
+                        id,
+                        () -> catalog.group(id) == null && loop.groups().get(id) == null,
+                        host.timing().callDeadline(),
+                        () -> "group \"" + name + "\" is still being removed; its name becomes available when"
+                                + " a majority of its hosts have learned of the removal. If"
+                                + " those hosts are permanently lost, use forceRemove")));
     }
 
     /** Implements {@link dev.multipaxos.PaxosGroup#move}. */
@@ -110,13 +109,13 @@ public final class HostCalls {
                     .toList();
             if (others.size() < entry.quorums().phase1()) {
                 throw new PaxosException.NotExecuted("host " + from + " does not delete group \"" + name
-                        + "\": of its hosts " + entry.hosts() + " only " + others
-                        + " are in touch besides, which are no majority. Bring the others back first");
+                        + "\": of its hosts " + entry.hosts() + ", the only other reachable ones are " + others
+                        + ", which are not a majority. Bring the others back first");
             }
         }
     }
 
-    /** The caller's next call must find this host as the catalog describes it. */
+    /** A move is complete only when this host has also applied it, so that the caller's next call sees the result. */
     private boolean isMoving(int id) {
         GroupEntry entry = catalog.group(id);
         HostedGroup<?, ?, ?> here = loop.groups().get(id);
@@ -141,7 +140,7 @@ public final class HostCalls {
                         () -> isGone(id),
                         MOVE_DEADLINE,
                         () -> catalog.leaving(id) + " groups have yet to leave host " + id
-                                + ": each needs a majority of its hosts, and its new one")));
+                                + ": each needs a majority of its hosts and its new host")));
     }
 
     /** A host that retires itself may learn of its removal from its peers before it reads that in the log. */
@@ -156,16 +155,14 @@ public final class HostCalls {
 
     /** Implements {@link dev.multipaxos.PaxosHost#spread}. */
     public CompletableFuture<Integer> spread() {
-        return told(
-                () -> current(host.timing().callDeadline())
-                        .thenCompose(ignored -> ask(() -> new CatalogCommand.Spread(heard())))
-                        .thenCompose(
-                                moves -> until(
-                                        moves,
-                                        () -> catalog.moves() == 0,
-                                        MOVE_DEADLINE,
-                                        () -> catalog.moves()
-                                                + " moves are still under way: each needs a majority of its group's hosts, and the new one")));
+        return told(() -> current(host.timing().callDeadline())
+                .thenCompose(ignored -> ask(() -> new CatalogCommand.Spread(heard())))
+                .thenCompose(moves -> until(
+                        moves,
+                        () -> catalog.moves() == 0,
+                        MOVE_DEADLINE,
+                        () -> catalog.moves() + " moves are still in progress: each needs a majority of its"
+                                + " group's hosts and the new host")));
     }
 
     private List<Integer> hosts() {
@@ -175,15 +172,15 @@ public final class HostCalls {
     private List<Integer> heard() {
         Set<Integer> heard = host.catalogNode().gate().connected();
         heard.removeIf(id -> catalog.host(id) != null
-                && !loop.peers().inTouch().contains(id)); // a joining host may not have sent a heartbeat yet
+                && !loop.peers().inTouch().contains(id)); // A joining host may not have sent a heartbeat yet.
         heard.add(host.self());
         return List.copyOf(heard);
     }
 
     // ---- calls of a group
 
-    /** {@return the group of this name and type on this host, in whatever state; null if there is none} */
-    @SuppressWarnings("unchecked") // a host has one type of each name
+    /** {@return the group of this name and type on this host, in any state; null if there is none} */
+    @SuppressWarnings("unchecked") // Type names are unique within a host.
     public <S extends StateMachine<C, R>, C, R> @Nullable HostedGroup<S, C, R> find(
             GroupType<S, C, R> type, String name) {
         GroupEntry entry = catalog.group(name);
@@ -230,10 +227,9 @@ public final class HostCalls {
     private CompletableFuture<Boolean> awaitInTurn(String name, BooleanSupplier isDecided, long deadlineNanos) {
         int most = HostedGroup.callsMax(host.limits());
         CompletableFuture<Boolean> over = early.merge(name, 1, Integer::sum) > most
-                ? CompletableFuture.failedFuture(
-                        new PaxosException.Overloaded(
-                                most + " calls wait until group \"" + name
-                                        + "\" is open (a quarter of Limits.pendingCalls); the call was not taken, try again later"))
+                ? CompletableFuture.failedFuture(new PaxosException.Overloaded(most + " calls are waiting for group \""
+                        + name + "\" to open (a quarter of Limits.pendingCalls); the call was rejected, try"
+                        + " again later"))
                 : await(isDecided, deadlineNanos);
         return over.whenComplete(
                 (decided, failure) -> early.computeIfPresent(name, (same, count) -> count == 1 ? null : count - 1));
@@ -259,7 +255,7 @@ public final class HostCalls {
                     false);
         } else if (isPlacedHere(type, name)) {
             throw new PaxosException.Unavailable("the deadline passed before group \"" + name + "\" was open on host "
-                    + host.self() + "; a group that is new here waits for a majority of all hosts");
+                    + host.self() + "; a group that is new on this host waits for a majority of all hosts");
         }
         throw notHere(type, name);
     }
@@ -291,8 +287,8 @@ public final class HostCalls {
     private <T> CompletableFuture<T> explained(Throwable failure) {
         if (failure instanceof PaxosException.Unavailable) {
             throw new PaxosException.Unavailable(
-                    "the catalog did not answer in time, and nothing was done. It needs most of hosts " + hosts()
-                            + ", at the first start all of them; host " + host.self() + " is in touch with "
+                    "the catalog did not respond in time, and no change was made. It needs a majority of" + " hosts "
+                            + hosts() + " (all of them at the first start); host " + host.self() + " can reach "
                             + loop.peers().inTouch());
         }
         return CompletableFuture.failedFuture(failure);
@@ -324,7 +320,7 @@ public final class HostCalls {
             int result, BooleanSupplier isDone, Duration deadline, Supplier<String> otherwise) {
         return await(isDone, deadlineNanos(deadline)).handle((done, failure) -> {
             if (failure != null) {
-                throw Objects.requireNonNull(loop.ending(), "nothing else ends a wait")
+                throw Objects.requireNonNull(loop.ending(), "a wait fails only when the host stops")
                         .exception(true);
             } else if (!done) {
                 throw new PaxosException.OutcomeUnknown(otherwise.get());
@@ -333,7 +329,7 @@ public final class HostCalls {
         });
     }
 
-    /** {@return whether it became true before the deadline} */
+    /** {@return whether the condition became true before the deadline} */
     private CompletableFuture<Boolean> await(BooleanSupplier isTrue, long deadlineNanos) {
         CompletableFuture<Boolean> over = new CompletableFuture<>();
         loop.waits().add(isTrue, deadlineNanos, why -> {
@@ -357,8 +353,8 @@ public final class HostCalls {
     private <T> CompletableFuture<T> told(Supplier<CompletableFuture<T>> steps) {
         if (!host.room().enter(1, 0)) {
             return CompletableFuture.failedFuture(
-                    new PaxosException.Overloaded("host " + host.self() + " takes no more calls: " + host.room()
-                            + " (Limits.pendingCalls); the call was not taken, try again later"));
+                    new PaxosException.Overloaded("host " + host.self() + " has too many pending calls: " + host.room()
+                            + " (Limits.pendingCalls); the call was rejected, try again later"));
         }
         CompletableFuture<T> future = new CallFuture<>(isExecuting);
         CompletableFuture<?> unused = CompletableFuture.completedFuture(steps)

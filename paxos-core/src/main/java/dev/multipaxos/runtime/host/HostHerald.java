@@ -14,8 +14,9 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /**
- * Tells the application's listener what happens, in order, on a thread of its own; and keeps thousands of groups from
- * flooding the log. Before {@link #begin} the listener is called by whoever has the news. Thread-safe.
+ * Delivers events to the application's listener, in order, on a dedicated thread. It also limits warnings, so that
+ * thousands of groups cannot flood the log. Before {@link #begin}, the listener is called on the thread that reports
+ * the event. Thread-safe.
  */
 final class HostHerald {
 
@@ -29,7 +30,7 @@ final class HostHerald {
     private final TimeSource time;
     private volatile @Nullable ThreadPoolExecutor thread;
     private long warnedNanos; // guarded by this
-    private long warnings; // since then
+    private long warnings; // The number of warnings since warnedNanos.
 
     HostHerald(int host, HostListener listener, TimeSource time) {
         this.host = host;
@@ -46,12 +47,12 @@ final class HostHerald {
                 TimeUnit.SECONDS,
                 new LinkedBlockingQueue<>(NEWS_MAX),
                 factory,
-                (news, by) -> missed("it has not returned, or the host is closed"));
+                (news, by) -> missed("the listener has not returned, or the host is closed"));
         one.allowCoreThreadTimeOut(true);
         thread = one;
     }
 
-    /** Nothing comes any more: the thread ends when all is told. */
+    /** Stops accepting events. The thread ends after it has delivered the queued events. */
     void finish() {
         ThreadPoolExecutor by = thread;
         if (by != null) {
@@ -68,23 +69,25 @@ final class HostHerald {
         try {
             by.execute(() -> call(news));
         } catch (OutOfMemoryError e) {
-            missed("no thread could be started for it");
+            missed("the listener thread could not be started");
         }
     }
 
     private void missed(String why) {
-        LOG.atLevel(level(Level.WARN)).log("host {}: the HostListener misses an event, as {}", host, why);
+        LOG.atLevel(level(Level.WARN)).log("host {}: an event for the HostListener was dropped because {}", host, why);
     }
 
     private void call(Consumer<HostListener> news) {
         try {
             InterruptFlag.isolate(() -> news.accept(listener));
         } catch (Throwable thrown) {
-            LOG.atLevel(level(Level.WARN)).setCause(thrown).log("host {}: the listener threw; the host goes on", host);
+            LOG.atLevel(level(Level.WARN))
+                    .setCause(thrown)
+                    .log("host {}: the listener threw an exception; the host continues", host);
         }
     }
 
-    /** {@return at which level a group writes what a single node would write at this one} */
+    /** {@return the level at which a group logs a message that a single node would log at the given level} */
     Level level(Level wanted) {
         return wanted.toInt() >= Level.WARN.toInt() && mayWarn() ? wanted : Level.DEBUG;
     }
@@ -97,7 +100,8 @@ final class HostHerald {
         }
         if (++warnings == WARNINGS_MAX + 1) {
             LOG.warn(
-                    "host {}: more groups warn than {} in ten seconds; the level DEBUG has them all",
+                    "host {}: groups logged more than {} warnings in ten seconds; the rest are logged at"
+                            + " level DEBUG",
                     host,
                     WARNINGS_MAX);
         }

@@ -66,11 +66,11 @@ final class HostLoop implements Job, Hosting.Host {
     private long tickedNanos;
     private long beatNanos;
     private long balancedNanos;
-    private long crowdedNanos; // when a turn last had at least CROWD groups
+    private long crowdedNanos; // The last time that a turn had at least CROWD groups.
     private boolean isDiskWell = true;
-    private long visitNanos; // the time between two visits of a group
+    private long visitNanos; // The time between two visits of a group.
     private long wokenEpoch;
-    private long diskBytes; // queued for the disk by all groups
+    private long diskBytes; // The bytes that all groups have queued for the disk.
     private long applyBytes;
     private DiskSpace.Level room = DiskSpace.Level.PLENTY;
     private boolean isRoomDisputed;
@@ -223,7 +223,7 @@ final class HostLoop implements Job, Hosting.Host {
 
     // ---- services for groups
 
-    /** Schedules a group for the loop's next turn. Any thread. */
+    /** Schedules a group for the loop's next turn. Any thread may call this. */
     void enqueue(HostedGroup<?, ?, ?> group) {
         rung.add(group);
     }
@@ -317,7 +317,8 @@ final class HostLoop implements Job, Hosting.Host {
     // ---- shutdown
 
     /**
-     * Stops the loop after this turn. Only the first call counts, and a null cause means a normal close. Any thread.
+     * Stops the loop after this turn. Only the first call has an effect, and a null cause means a normal close. Any
+     * thread may call this.
      */
     void stop(@Nullable Throwable cause) {
         if (ending.compareAndSet(null, new Ending(parts.self(), cause)) && cause != null) {
@@ -334,7 +335,7 @@ final class HostLoop implements Job, Hosting.Host {
         parts.mailbox().poke();
     }
 
-    /** {@return why the host stopped; null while it is running} Any thread. */
+    /** {@return why the host stopped; null while it is running} Any thread may call this. */
     @Nullable
     Ending ending() {
         return ending.get();
@@ -342,7 +343,7 @@ final class HostLoop implements Job, Hosting.Host {
 
     @Override
     public void ended() {
-        Ending why = Objects.requireNonNull(ending.get(), "the loop ends for a reason");
+        Ending why = Objects.requireNonNull(ending.get(), "the loop ended without a stop reason");
         Throwable cause = why.cause();
         try {
             parts.mailbox().close();

@@ -45,8 +45,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A running host: puts it together, and sees to its end. {@link #start} gives it threads; after {@link #open} its owner
- * takes each step itself, as a simulation does. Thread-safe, but for those steps.
+ * Assembles a host and manages its lifecycle. {@link #start} runs the host on its own threads. After {@link #open}, the
+ * caller runs each step itself, as the simulator does. Thread-safe, except for those steps.
  */
 public final class HostRuntime {
 
@@ -56,7 +56,7 @@ public final class HostRuntime {
     private final HostLoop loop;
     private final HostCalls calls;
     private final NodeThreads threads;
-    private final AtomicBoolean closing = new AtomicBoolean(); // by a thread that was made for it
+    private final AtomicBoolean closing = new AtomicBoolean(); // Whether a thread was started to close the host.
     private boolean released; // guarded by this
 
     private HostRuntime(HostParts parts) {
@@ -68,12 +68,11 @@ public final class HostRuntime {
     }
 
     /**
-     * Starts a host with its threads. An interrupt of the calling thread that came before waits until it is done.
-     *
-     * @throws PaxosException.StartFailed if it cannot; everything was released
+     * Starts a host and its threads. A pending interrupt of the calling thread is deferred until this method returns.
+     * @throws PaxosException.StartFailed if the host cannot start; all resources have been released
      */
     public static HostRuntime start(HostSettings settings) {
-        boolean interrupted = Thread.interrupted(); // it would close the files
+        boolean interrupted = Thread.interrupted(); // An interrupt would close the file channels.
         try {
             HostRuntime host = open(settings, TimeSource.SYSTEM);
             host.run();
@@ -92,9 +91,9 @@ public final class HostRuntime {
 
     /**
      * Reads the journal and starts the transport.
-     *
-     * @return a host that does nothing until it is stepped
-     * @throws IOException if the storage or the address cannot be had; everything was released
+     * @return a host without threads, which runs only when the caller steps it
+     * @throws IOException if the storage cannot be opened or the address cannot be bound; all resources have been
+     *     released
      */
     public static HostRuntime open(HostSettings settings, TimeSource time) throws IOException {
         Mailbox<HostLoop> mailbox = new Mailbox<>(settings.limits().arrivingBytes());
@@ -143,8 +142,8 @@ public final class HostRuntime {
                 settings.joining(),
                 0));
         if (told.node() > HostEntry.ID_MAX) {
-            throw new IOException("the next id is " + told.node() + ", and " + HostEntry.ID_MAX
-                    + " is the highest: name one that was never used, with join(new Member(id, address), …)");
+            throw new IOException("the next host id is " + told.node() + ", but the maximum is " + HostEntry.ID_MAX
+                    + ": specify an id that was never used, with join(new Member(id, address), …)");
         }
         HostedNode<CatalogCommand, Answer> node = HostedNode.open(told, new Wiring() {
             @Override
@@ -199,7 +198,7 @@ public final class HostRuntime {
         }
     }
 
-    // ---- for the application
+    // ---- methods for the application
 
     public HostCalls calls() {
         return calls;
@@ -209,19 +208,19 @@ public final class HostRuntime {
         return parts.catalog();
     }
 
-    /** {@return the groups on this host, in no order} */
+    /** {@return the groups on this host, in no particular order} */
     public Collection<HostedGroup<?, ?, ?>> groups() {
         return loop.groups().all();
     }
 
-    /** {@return the catalog's node, which has the host's identity, connections and disk} */
+    /** {@return the catalog's node, which owns the host's identity, connections and disk} */
     public HostedNode<?, ?> catalogNode() {
         return parts.catalogNode();
     }
 
-    /** {@return who measures the groups of a type that this host knows} */
+    /** {@return the meters for the groups of a type that this host supports} */
     public Meters meters(GroupType<?, ?, ?> type) {
-        return Objects.requireNonNull(loop.groups().type(type.name()), "it was checked")
+        return Objects.requireNonNull(loop.groups().type(type.name()), "the caller has checked the type")
                 .meters();
     }
 
@@ -257,7 +256,7 @@ public final class HostRuntime {
                 node.security());
     }
 
-    /** As {@link dev.multipaxos.PaxosHost#finishKeyRotation}. */
+    /** Implements {@link dev.multipaxos.PaxosHost#finishKeyRotation}. */
     public CompletableFuture<EncryptionStatus> finishKeyRotation(Duration deadline) {
         return parts.catalogNode().calls().finishKeyRotation(deadline);
     }
@@ -267,8 +266,8 @@ public final class HostRuntime {
     }
 
     /**
-     * As {@link dev.multipaxos.PaxosHost#close}. A thread that has a part in the end cannot wait for it: there another
-     * one does.
+     * Implements {@link dev.multipaxos.PaxosHost#close}. The host's own threads cannot wait for the shutdown, so a call
+     * from one of them starts another thread that waits.
      */
     public void close() {
         loop.stop(null);
@@ -287,19 +286,22 @@ public final class HostRuntime {
         }
     }
 
-    // ---- steps of a host without threads. Whatever one throws has stopped it for good; a crash is to forget it.
+    // ---- manual steps. An exception stops the host permanently. To simulate a crash, discard the host.
 
-    /** {@return whether something has arrived for a turn of the loop} */
+    /** {@return whether events are waiting for a turn of the loop} */
     public boolean hasMail() {
         return parts.mailbox().hasMail();
     }
 
-    /** {@return when a turn is due though nothing has arrived} */
+    /** {@return the time at which a turn is due even if no event arrives} */
     public long nextTickNanos() {
         return loop.nextTickNanos();
     }
 
-    /** A turn of the loop. {@return what has stopped the host; null if it runs} */
+    /**
+     * Runs one turn of the loop.
+     * @return the failure that stopped the host; null if it is running
+     */
     public @Nullable Throwable turn() {
         loop.turn();
         Ending why = loop.ending();

@@ -16,8 +16,9 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The one transport of a host. The catalog's node has it as if it were alone: it greets, judges who may connect, and
- * dials. Beats and the frames of groups are taken out of what arrives, and go to the loop.
+ * The transport that all groups of a host share. The catalog's node uses it as a standalone node would: it performs
+ * handshakes, admits peers and opens connections. Host heartbeats and the frames of other groups are filtered out of
+ * the incoming traffic and passed to the loop.
  */
 final class HostTransport implements Transport {
 
@@ -25,7 +26,7 @@ final class HostTransport implements Transport {
 
     private final Transport transport;
     private final Mailbox<HostLoop> mailbox;
-    private boolean said; // the loop's
+    private boolean said; // Whether a frame was sent since the last push. Owned by the loop.
     private volatile boolean isStarted;
 
     HostTransport(Transport transport, Mailbox<HostLoop> mailbox) {
@@ -52,7 +53,7 @@ final class HostTransport implements Transport {
         return transport.sendToClient(connection, head, body);
     }
 
-    /** The loop pushes once for all groups. */
+    /** Has no effect, because the loop flushes once for all groups. */
     @Override
     public void flush() {}
 
@@ -63,7 +64,7 @@ final class HostTransport implements Transport {
         }
     }
 
-    /** Leaves alone a transport that somebody else has started. */
+    /** Closes the transport only if this host started it. */
     @Override
     public void close() {
         if (isStarted) {
@@ -145,7 +146,10 @@ final class HostTransport implements Transport {
             }
         }
 
-        /** Beats have a share of the mailbox that a host needs for nothing else, so that no load crowds them out. */
+        /**
+         * Routes a host heartbeat or a group's frame to the loop. Heartbeats use a part of the mailbox that a host does
+         * not otherwise need, so that load cannot crowd them out.
+         */
         private boolean isRouted(Mailbox.Part part, int host, Bytes frame) {
             int bytes = frame.length() + FRAME_OVERHEAD_BYTES;
             try {
@@ -161,7 +165,7 @@ final class HostTransport implements Transport {
                 mailbox.add(part, loop -> loop.onFrame(host, address, frame), bytes);
                 return true;
             } catch (WireException e) {
-                return false; // the catalog's node cannot read it either, and says so
+                return false; // The catalog's node cannot decode the frame either, and reports that.
             }
         }
 
@@ -170,7 +174,7 @@ final class HostTransport implements Transport {
             onClient(connection, Caller.ANYBODY, frame);
         }
 
-        /** Anybody may ask who the hosts are; the catalog takes nothing else from clients. */
+        /** Any client may request the list of hosts. The catalog accepts no other client requests. */
         @Override
         public void onClient(long connection, Caller caller, Bytes frame) {
             int bytes = frame.length() + FRAME_OVERHEAD_BYTES;

@@ -60,10 +60,10 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Te
     private volatile boolean isStopped;
     private volatile @Nullable Throwable failure;
     private @Nullable Runnable afterSnapshot;
-    private long diskBytes; // backlog, as last reported to the loop
+    private long diskBytes; // The backlog that was last reported to the loop.
     private long applyBytes;
     private boolean watchesDisk;
-    private int reported; // the number of the last move reported to the catalog
+    private int reported; // The number of the last move that was reported to the catalog.
 
     HostedGroup(HostLoop loop, HostedType<S, C, R> type, GroupEntry entry, Placement own) {
         this.loop = loop;
@@ -246,8 +246,9 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Te
         stop(cause);
         NodeLog.speakFor(this);
         LOG.error(
-                "it stops on host {}, and the other groups go on. A restart of the host tries again. If the group"
-                        + " works on a majority of its hosts without this one, move({}, {}) gets it anew from them",
+                "stopped on host {}; the other groups continue. Restarting the host retries the group. If"
+                        + " the group works on a majority of its hosts without this one, move({}, {}) rebuilds the"
+                        + " replica from them",
                 own.host(),
                 own.host(),
                 own.host(),
@@ -257,7 +258,7 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Te
         host.herald().tell(listener -> listener.groupStopped(name, cause));
     }
 
-    /** Stops the group and ends all pending calls. The group sends nothing afterwards. */
+    /** Stops the group and ends all pending calls. The group sends no messages afterwards. */
     void stop(@Nullable Throwable cause) {
         Running run = running;
         isStopped = true;
@@ -343,7 +344,7 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Te
 
     /** Processes all input that has arrived for the group. */
     void turn() {
-        rung.set(false); // before draining, so that later input schedules another turn
+        rung.set(false); // Reset before draining, so that later input schedules another turn.
         Running run = running;
         if (run == null) {
             return;
@@ -393,7 +394,7 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Te
         HostedNode<?, ?> node = run.node();
         node.apply().wakeLoop(!isCalm);
         if (!isCalm && node.apply().executedUpTo() >= node.replica().slotOut()) {
-            ring(); // apply may have finished before the wake-up was requested
+            ring(); // Apply may have finished before the wake-up was requested.
         }
         run.vigil().claim(false);
         run.work().afterTurn(loop.nowNanos());
@@ -427,7 +428,7 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Te
     private boolean visit(Running run, HostedNode<?, ?> node, Replica replica) {
         run.vigil().meet();
         if (replica.slotOut() <= replica.chosenUpTo()) {
-            node.briefTurn(loop.isCrowded()); // picks up the state machine's progress
+            node.briefTurn(loop.isCrowded()); // This picks up the state machine's progress.
         }
         boolean isWanted = entry.isMoving() && replica.isLeader() && move(node, replica);
         boolean rests = !isWanted && node.isIdle() && run.vigil().mayRest();

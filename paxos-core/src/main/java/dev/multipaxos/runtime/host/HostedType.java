@@ -42,24 +42,26 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A type of groups on a host: makes their nodes, and has what these share. Thread-safe.
- *
- * @param <S> the state machine
- * @param <C> commands
- * @param <R> their answers
+ * One group type on a host. It creates the nodes of the type's groups and holds the state that they share. Thread-safe.
+ * @param <S> the state machine type
+ * @param <C> the command type
+ * @param <R> the result type
  */
 final class HostedType<S extends StateMachine<C, R>, C, R> {
 
     /**
-     * The window of every group, for ever. A move fills it with empty slots, and each resting group has a ring of four
-     * times the size.
+     * The pipeline window of every group, which must never change. A move fills the window with empty slots, and each
+     * quiescent group keeps a ring of four times this size.
      */
     private static final int ALPHA = 32;
 
-    /** So many of the type's first snapshots in a life of the host are restored on trial. */
+    /** The number of snapshots of this type that are verified by a test restore after each start of the host. */
     private static final int PROOFS = 16;
 
-    /** Members compare their copies after so long or up to twice that, so that not all groups do it at once. */
+    /**
+     * The minimum interval between comparisons of replica digests. A group's interval is up to twice as long, so that
+     * the groups do not all compare at the same time.
+     */
     private static final long COMPARE_MILLIS = 60_000;
 
     private static final NodeListener NOBODY = new NodeListener() {};
@@ -94,7 +96,8 @@ final class HostedType<S extends StateMachine<C, R>, C, R> {
     }
 
     /**
-     * {@return a new state machine} The first time it asks twice, so that a factory that keeps them is noticed at once.
+     * {@return a new state machine} The first call invokes the factory twice, so that a factory that reuses instances
+     * is detected immediately.
      */
     S make(String name, int number) {
         if (!makesNewOnes && !type.isStored()) {
@@ -114,18 +117,18 @@ final class HostedType<S extends StateMachine<C, R>, C, R> {
             InterruptFlag.clear();
         }
         if (!made.isNew(machine)) {
-            throw new IllegalStateException(
-                    "the factory of " + type + " has returned a state machine for the second time, which"
-                            + " holds what it has executed before: it must make a new one each time. Look at the state with read(…)");
+            throw new IllegalStateException("the factory of " + type
+                    + " returned the same state machine twice, and that instance still holds its earlier"
+                    + " state: the factory must create a new one each time. Use read(…) to inspect the state");
         } else if (machine instanceof DurableStateMachine && !type.isStored()) {
-            throw new IllegalStateException(
-                    machine.getClass().getName() + " has a store of its own, which a later group of the same"
-                            + " name would find: describe " + type + " with GroupType.stored(…)");
+            throw new IllegalStateException(machine.getClass().getName()
+                    + " has its own store, which a later group of the same name would inherit: declare " + type
+                    + " with GroupType.stored(…)");
         }
         return machine;
     }
 
-    /** Executes what the journal holds of a group. {@return its node} */
+    /** Replays the group's part of the journal and returns the group's node. */
     HostedNode<C, R> open(
             GroupEntry entry, Placement own, S machine, GroupStorage storage, Room room, Hosting.Host shared)
             throws StorageException {
@@ -179,8 +182,8 @@ final class HostedType<S extends StateMachine<C, R>, C, R> {
     }
 
     /**
-     * Follows from the catalog alone, so it is the same on every host. Founders have the catalog's id in place of an
-     * address.
+     * Derives the group's bootstrap configuration from the catalog alone, so that it is the same on every host. The
+     * initial members have the catalog's cluster id in place of an address.
      */
     private FoundingRecord founding(GroupEntry entry) {
         FoundingRecord hosts = host.catalogNode().identity().founding();
@@ -199,10 +202,10 @@ final class HostedType<S extends StateMachine<C, R>, C, R> {
     }
 
     /**
-     * Sets a new state machine to a snapshot, unless enough have shown that {@code restore} reads what {@code writeTo}
-     * writes. One with a store of its own needs no snapshot for this host's sake.
-     *
-     * @throws StorageException if that fails
+     * Verifies a snapshot by restoring it into a new state machine. The check is skipped once enough snapshots have
+     * shown that {@code restore} reads the output of {@code writeTo}. It is also skipped for a state machine with its
+     * own store, because this host needs no snapshot to recover it.
+     * @throws StorageException if the snapshot cannot be restored
      */
     void prove(String name, SnapshotStore.Reader snapshot) throws StorageException {
         if (type.isStored() || proofsLeft.get() <= 0) {
@@ -222,17 +225,17 @@ final class HostedType<S extends StateMachine<C, R>, C, R> {
             SnapshotCodec.readConfiguration(in);
             trial.restore(header, in);
             if (in.read() >= 0) {
-                throw new IOException("it has not read to the end of the stream");
+                throw new IOException("it did not read to the end of the stream");
             }
             proofsLeft.decrementAndGet();
         } catch (IOException | RuntimeException e) {
-            proofsLeft.set(Integer.MAX_VALUE); // from now on no snapshot of this type is trusted
+            proofsLeft.set(Integer.MAX_VALUE); // From now on, verify every snapshot of this type.
             throw new StorageException(
                     StorageException.Code.DAMAGED,
                     "`restore` of " + type + " does not read what `writeTo` writes: "
                             + Objects.requireNonNullElse(e.getCause(), e)
-                            + ". If `writeTo` wraps the stream, it must call flush() at the end."
-                            + " Nothing is lost, but the log grows until that is corrected",
+                            + ". If `writeTo` wraps the stream, it must call flush() at the end. No data is lost, but"
+                            + " the log grows until this is fixed",
                     e);
         }
     }

@@ -6,7 +6,7 @@ import dev.multipaxos.spi.StorageException;
 /** Schedules a node's jobs on the host's shared threads whenever they have work. */
 final class NodeWork {
 
-    /** The time slice of one state machine, after which the next group's runs. */
+    /** The time slice of one state machine. After it, the thread moves on to the next group. */
     private static final long SHARE_NANOS = 1_000_000;
 
     private static final int TASKS_AT_ONCE = 16;
@@ -33,7 +33,7 @@ final class NodeWork {
         this.transfer = host.crews().transfer().task(tenant, this::transfer);
     }
 
-    /** Schedules the work that a turn has produced. Loop only. */
+    /** Schedules the work that a turn has produced. Only the loop may call this. */
     void afterTurn(long nowNanos) {
         if (node.journal().hasWork()) {
             host.writers().say(node.journal());
@@ -61,13 +61,15 @@ final class NodeWork {
         return due == Long.MAX_VALUE ? due : due - nowNanos;
     }
 
-    /** {@return how long the state machine has been running without returning, in nanoseconds} Any thread. */
+    /**
+     * {@return how long the state machine has been running without returning, in nanoseconds} Any thread may call this.
+     */
     long executingNanos(long nowNanos) {
         long since = executingSinceNanos;
         return since == 0 ? 0 : Math.max(0, nowNanos - since);
     }
 
-    /** Stops starting new work, and releases the resources held by transfers. Any thread. */
+    /** Stops starting new work, and releases the resources held by transfers. Any thread may call this. */
     void stop() {
         stopped = true;
         transfer.wish();
@@ -85,7 +87,7 @@ final class NodeWork {
                 }
             }
         } catch (RuntimeException | Error e) {
-            stopped = true; // immediately, because a slot is only partly applied
+            stopped = true; // Stop immediately, because a slot is only partly applied.
             throw e;
         } finally {
             executingSinceNanos = 0;

@@ -21,7 +21,7 @@ final class OwnClaims {
     private static final int IN_A_BEAT_MAX = 256;
 
     private final TreeMap<Long, Claim> byNumber = new TreeMap<>();
-    private final Map<Integer, Long> numbers = new HashMap<>(); // by group
+    private final Map<Integer, Long> numbers = new HashMap<>(); // Keyed by group.
     private final TreeSet<Long> withdrawals = new TreeSet<>();
     private long last;
     private long sentUpTo;

@@ -16,13 +16,13 @@ final class Peer {
 
     private final int id;
     private final OwnClaims told = new OwnClaims();
-    private final Map<Integer, Claim> claims = new HashMap<>(); // the peer's claims, by group
+    private final Map<Integer, Claim> claims = new HashMap<>(); // The peer's claims, by group.
     private Beat.Sender said = new Beat.Sender(0, 0, 0, 0, List.of(), 0, false);
     private long claimsUpTo;
     private boolean lacksClaims;
-    private int patience; // ticks until the peer times out
+    private int patience; // The ticks until the peer times out.
     private boolean hearsThis;
-    private long echoed; // the number of the last heartbeat that the peer acknowledged
+    private long echoed; // The number of the last heartbeat that the peer acknowledged.
     private boolean isConnected;
     private long steadyTicks;
 

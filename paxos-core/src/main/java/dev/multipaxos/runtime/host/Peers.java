@@ -35,7 +35,7 @@ final class Peers {
     private volatile List<Integer> inTouch = List.of();
     private long number;
     private long epoch;
-    private int unrest; // rises when a host that timed out turns out to have been merely slow
+    private int unrest; // Rises when a host that timed out turns out to have been merely slow.
     private boolean wasAble = true;
 
     Peers(HostParts host) {
@@ -48,7 +48,7 @@ final class Peers {
         return all.computeIfAbsent(id, Peer::new);
     }
 
-    /** {@return the hosts that are reachable in both directions, ascending; any thread} */
+    /** {@return the hosts that are reachable in both directions, in ascending order} Any thread may call this. */
     List<Integer> inTouch() {
         return inTouch;
     }
@@ -110,7 +110,7 @@ final class Peers {
             LOG.info(
                     "host {} {} host {}",
                     self.node(),
-                    peer.isInTouch() ? "is in touch with" : "has lost touch with",
+                    peer.isInTouch() ? "can reach" : "can no longer reach",
                     peer.id());
         }
     }

@@ -27,7 +27,7 @@ final class Vigil {
     private final Replica replica;
     private GroupEntry entry;
     private long metEpoch = -1;
-    private boolean isOrphaned = true; // there is no leader to wait for
+    private boolean isOrphaned = true; // Whether there is no leader to wait for.
     private @Nullable Claim claimed;
 
     Vigil(HostParts host, Peers peers, HostedNode<?, ?> node, GroupEntry entry) {
@@ -112,7 +112,7 @@ final class Vigil {
                 && claim.chosenUpTo() <= replica.chosenUpTo();
     }
 
-    /** {@return whether ticks would change nothing until a message or claim arrives, or a host's state changes} */
+    /** {@return whether ticks would have no effect until a message or claim arrives, or a host's state changes} */
     boolean mayRest() {
         Claim heard = highestClaim(true);
         if (replica.isLeader()) {

@@ -8,7 +8,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Callers that wait for a condition on the host. The loop checks the conditions once per tick. Any thread may add one.
+ * Tracks callers that wait for a condition on the host. The loop checks the conditions once per tick. Any thread may
+ * add a waiter.
  */
 final class Waits {
 

@@ -21,18 +21,18 @@ final class Wheel {
         private volatile boolean isAwake;
         private boolean isQueued;
         private boolean hasAlarm;
-        private long excusedUntil; // no visit is needed before this time; valid while isExcused
+        private long excusedUntil; // While isExcused is set, no visit is needed before this time.
         private boolean isExcused;
-        private boolean isSummoned; // the next visit must not be skipped
-        private boolean isCalm; // after its last turn
+        private boolean isSummoned; // Whether the next visit must not be skipped.
+        private boolean isCalm; // Whether the group was calm after its last turn.
         private long busySince;
-        private long nanos; // when it was queued, or when its alarm is due
+        private long nanos; // The time at which the group was queued, or at which its alarm is due.
 
         Place(HostedGroup<?, ?, ?> group) {
             this.group = group;
         }
 
-        /** {@return whether the group is not quiescent; any thread} */
+        /** {@return whether the group is not quiescent} Any thread may call this. */
         boolean isAwake() {
             return isAwake;
         }
@@ -54,7 +54,7 @@ final class Wheel {
     private final TimeSource time;
     private final long tickNanos;
     private final ArrayDeque<Place> hurried = new ArrayDeque<>();
-    private final ArrayDeque<Place> awake = new ArrayDeque<>(); // ordered by time
+    private final ArrayDeque<Place> awake = new ArrayDeque<>(); // Ordered by time.
     private final TreeSet<Place> alarms = new TreeSet<>(Comparator.<Place>comparingLong(place -> place.nanos)
             .thenComparingInt(place -> place.group.own().number()));
     private final long lingerNanos;

@@ -46,7 +46,7 @@ public final class Address {
             return named + unseen;
         }
         if (text.matches("(?s).*[,;\\s].*")) {
-            return named + "must be one host:port, without spaces: each member has an address of its own";
+            return named + "must be one host:port, without spaces: each member has its own address";
         }
         int path = text.indexOf('/');
         if (path >= 0) {
@@ -76,7 +76,7 @@ public final class Address {
                 .filter(Address::isUnseen)
                 .mapToObj(found -> String.format(
                         Locale.ROOT,
-                        "has a character that cannot be seen, U+%04X%s: leave it out",
+                        "contains an invisible character, U+%04X%s: leave it out",
                         found,
                         found == BYTE_ORDER_MARK ? ", the byte-order mark of a file" : ""))
                 .findFirst()
@@ -97,9 +97,8 @@ public final class Address {
     public static String remoteProblem(String text) {
         String problem = problem(text);
         return problem.isEmpty() && plain(text).endsWith(":0")
-                ? "address '" + text
-                        + "' has port 0, at which nobody can be reached: write the port at which the others find"
-                        + " this member, and give port 0 to bind(…) if it is to listen on any free one"
+                ? "address '" + text + "' has port 0, which cannot be connected to: specify the port at which the other"
+                        + " members reach this member. To listen on any free port, pass port 0 to bind(…)"
                 : problem;
     }
 }

@@ -27,7 +27,7 @@ public final class AddressBook {
     private final Map<Integer, String> dialled = new HashMap<>();
     private Register register;
     private boolean begun;
-    private boolean moved; // a member's new address is not persisted yet
+    private boolean moved; // Whether a member's new address has yet to be persisted.
     private volatile Map<Integer, String> members = Map.of();
 
     /**
@@ -143,7 +143,7 @@ public final class AddressBook {
         return List.copyOf(contacts.values());
     }
 
-    /** {@return the known member addresses, by node id} Any thread. */
+    /** {@return the known member addresses, by node id} Any thread may call this. */
     public Map<Integer, String> members() {
         return members;
     }

@@ -47,7 +47,8 @@ public record Founding(FoundingRecord record, Bytes encoded, FoundingRecord told
         FoundingRecord asWritten = told(settings);
         Bytes stored = settings.storage().foundingRecord();
         if (stored == null) {
-            return of(asWritten); // this storage compares records itself; earlier versions stored addresses as given
+            // This storage compares the records itself. Earlier versions stored addresses as given.
+            return of(asWritten);
         }
         FoundingRecord told = withAddresses(asWritten, Address::plain);
         if (stored.length() == 0) {
@@ -56,15 +57,15 @@ public record Founding(FoundingRecord record, Bytes encoded, FoundingRecord told
         try {
             FoundingRecord record = FoundingRecordCodec.decode(stored);
             checkKind(settings, record);
-            asWritten = asWritten.withOrigin(record.origin()); // the origin is not configured at startup
+            asWritten = asWritten.withOrigin(record.origin()); // The origin is not configured at startup.
             told = told.withOrigin(record.origin());
             return new Founding(record, stored, record.equals(asWritten) ? record : told, asWritten);
         } catch (WireException e) {
             throw new StorageException(
                     StorageException.Code.UNKNOWN_VERSION,
                     "the storage of node " + settings.node()
-                            + " was founded by a version of the library that this one does not know: " + e.getMessage()
-                            + ". Start that version, or a later one",
+                            + " was bootstrapped by a version of the library that this version does not support: "
+                            + e.getMessage() + ". Start that version, or a later one",
                     e);
         }
     }
@@ -76,8 +77,7 @@ public record Founding(FoundingRecord record, Bytes encoded, FoundingRecord told
             throw new StorageException(
                     StorageException.Code.FOREIGN,
                     settings.storage() + " belongs to a " + (isHosts ? "PaxosHost" : "PaxosNode")
-                            + ": start it as one, or give this " + (isHosts ? "node" : "host")
-                            + " a directory of its own",
+                            + ": start it as one, or give this " + (isHosts ? "node" : "host") + " its own directory",
                     null);
         }
     }
@@ -88,7 +88,7 @@ public record Founding(FoundingRecord record, Bytes encoded, FoundingRecord told
             FoundingRecord record = FoundingRecordCodec.decode(encoded);
             return new Founding(record, encoded, record, record);
         } catch (WireException e) {
-            throw new IllegalStateException("it was read before", e);
+            throw new IllegalStateException("cannot decode a founding record that was decoded before", e);
         }
     }
 
@@ -169,7 +169,7 @@ public record Founding(FoundingRecord record, Bytes encoded, FoundingRecord told
     }
 
     private boolean meansTold(FoundingRecord said) {
-        boolean alone = record.members().size() == 1; // no node connects to a single member
+        boolean alone = record.members().size() == 1; // No node connects to a single member.
         return alone ? meanTheSame(record, said, address -> "") : meanTheSame(record, said);
     }
 
@@ -203,17 +203,17 @@ public record Founding(FoundingRecord record, Bytes encoded, FoundingRecord told
 
     /** {@return the differences between the stored and configured records} */
     String correction() {
-        return differences(record, "at the founding", told, "now");
+        return differences(record, "at bootstrap", told, "now");
     }
 
     /** {@return the exception for a storage that has voted and does not match the configured record} */
     public StorageException refusal(int node) {
         return new StorageException(
                 StorageException.Code.FOREIGN,
-                "the cluster of node " + node + " was founded otherwise: " + correction()
-                        + ". Start the node with what the cluster was founded with: since it has voted, only Limits.valueBytes and"
-                        + " frameBytes can still be changed, and only be raised. If you need something else, found another cluster,"
-                        + " on empty directories",
+                "the cluster of node " + node + " was bootstrapped with a different configuration: " + correction()
+                        + ". Start the node with the original configuration: because it has voted, the only possible"
+                        + " change is to raise Limits.valueBytes and frameBytes. For any other change, bootstrap a"
+                        + " new cluster on empty directories",
                 null);
     }
 
@@ -235,9 +235,10 @@ public record Founding(FoundingRecord record, Bytes encoded, FoundingRecord told
         differ.compare("Limits.valueBytes", one.valueBytesMax(), other.valueBytesMax());
         differ.compare("Limits.frameBytes", one.frameBytesMax(), other.frameBytesMax());
         differ.compare("quorums", quorums(one), quorums(other));
-        differ.compare("the past", past(one), past(other));
+        differ.compare("origin", past(one), past(other));
         compareMembers(addresses(one, Address::plain), addresses(other, Address::plain), differ);
-        if (found.isEmpty()) { // equivalent, but stored by versions that did not normalize addresses
+        // The records are equivalent, but were stored by versions that did not normalize addresses.
+        if (found.isEmpty()) {
             compareMembers(
                     addresses(one, UnaryOperator.identity()), addresses(other, UnaryOperator.identity()), differ);
         }

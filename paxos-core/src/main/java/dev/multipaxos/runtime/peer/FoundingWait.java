@@ -30,11 +30,12 @@ public final class FoundingWait {
     private final IntConsumer asks;
     private final long askNanos;
     private final int needed;
-    private final TreeSet<Integer> silent = new TreeSet<>(); // initial members that have not confirmed this storage
-    private int agreed; // initial members that have confirmed it
+    // The initial members that have not confirmed this storage.
+    private final TreeSet<Integer> silent = new TreeSet<>();
+    private int agreed; // The number of initial members that have confirmed this storage.
 
     private boolean over;
-    private boolean enough; // enough have confirmed; the record may not be durable yet
+    private boolean enough; // Whether enough members have confirmed. The record may not be durable yet.
     private volatile List<Integer> awaited;
     private long askedNanos;
     private long saidNanos;
@@ -56,7 +57,7 @@ public final class FoundingWait {
                 .map(founder -> founder.node())
                 .filter(node -> node != identity.node())
                 .forEach(silent::add);
-        // the log identifies later members
+        // A member that joins later is identified by the log, and needs no confirmation.
         this.needed = identity.isFounder(identity.node()) ? needed(silent.size()) : 0;
         this.over = confirmed || needed == 0;
         this.awaited = over ? List.of() : List.copyOf(silent);
@@ -76,7 +77,8 @@ public final class FoundingWait {
     }
 
     /**
-     * {@return the initial members that have not confirmed this storage, ascending; empty once it may vote} Any thread.
+     * {@return the initial members that have not confirmed this storage, ascending; empty once it may vote} Any thread
+     * may call this.
      */
     public List<Integer> awaited() {
         return awaited;
@@ -95,9 +97,9 @@ public final class FoundingWait {
             saidNanos = nowNanos;
             sayNanos = Math.min(2 * sayNanos, SAY_NANOS_MAX);
             LOG.info(
-                    "node {} starts for the first time and waits until {} more of nodes {} run and have its storage on their disks; "
-                            + "it does not vote before. If an address in the list of members is wrong, correct it on all of them and start"
-                            + " them again, on the same directories",
+                    "node {} is starting for the first time and does not vote until {} more of nodes {} are"
+                            + " running and have durably recorded its storage. If an address in the list of members"
+                            + " is wrong, correct it on all members and restart them on the same directories",
                     identity.node(),
                     needed - agreed,
                     silent);
@@ -130,16 +132,18 @@ public final class FoundingWait {
         Cause cause = refusal.exclusion() == null
                 ? Cause.ANOTHER_STORAGE
                 : refusal.exclusion().cause();
-        if (cause == Cause.REMOVED) { // peers report this only after reading it in the log
-            return removed(identity.node(), " The other member said: " + fact(refusal));
+        if (cause == Cause.REMOVED) { // Peers report a removal only after reading it in the log.
+            return removed(identity.node(), " The other member reported: " + fact(refusal));
         }
-        if (cause == Cause.ANOTHER_STORAGE && !identity.isFounder(identity.node())) { // the log names the other storage
+        // The log names the other storage.
+        if (cause == Cause.ANOTHER_STORAGE && !identity.isFounder(identity.node())) {
             return new StorageRefused(
                     Reason.LOST_MEMORY,
                     "node id " + identity.node()
-                            + " belongs to another machine, or to another directory of this one, which is a member. If this node was"
-                            + " one, start it with the directory that it had, and only once. If not, start it with an empty directory and"
-                            + " a new id, by join(…): two that join at the same time may find the same id free. The other member said: "
+                            + " belongs to a member on another machine, or in another directory on this machine. If"
+                            + " this node was that member, start it with its original directory, and only once."
+                            + " Otherwise start it with an empty directory and a new id, by join(…): two nodes that"
+                            + " join at the same time may pick the same free id. The other member reported: "
                             + fact(refusal));
         }
         boolean old = cause == Cause.OLD_COPY;
@@ -150,16 +154,18 @@ public final class FoundingWait {
                 ? new StorageRefused(
                         Reason.OLD_COPY,
                         "the directory of node " + identity.node()
-                                + " is an old copy, or another process runs on a copy of it. Start the node with the original, and only"
-                                + " once. If the original is lost, this member is lost, too; the others go on as long as they are a"
-                                + " majority. The other member said: " + fact(refusal))
+                                + " is an old copy, or another process runs on a copy of it. Start the node with the"
+                                + " original, and only once. If the original is lost, this member is lost too; the"
+                                + " other members continue as long as they are a majority. The other member reported:"
+                                + " " + fact(refusal))
                 : new StorageRefused(
                         Reason.LOST_MEMORY,
                         "node " + identity.node()
-                                + " has lost its memory, or was started twice: the other members know it with another directory. Start it with"
-                                + " that one, and only once. If that directory is lost, this member is lost, too; the others go on as long"
-                                + " as they are a majority. If this cluster has never served a call, empty the directories of all members"
-                                + " and start them again. The other member said: " + fact(refusal));
+                                + " has lost its data, or was started twice: the other members know it by a different"
+                                + " directory. Start it with that directory, and only once. If that directory is"
+                                + " lost, this member is lost too; the other members continue as long as they are a"
+                                + " majority. If this cluster has never served a call, empty the directories of all"
+                                + " members and start them again. The other member reported: " + fact(refusal));
     }
 
     /** {@return the exception that stops a node that was permanently removed} */
@@ -167,9 +173,9 @@ public final class FoundingWait {
         return new StorageRefused(
                 Reason.REMOVED,
                 "node " + node
-                        + " was removed from the cluster: it is not needed any more, and its directory can be deleted."
-                        + " Remove the service that starts it. To use the machine again, start it with an empty directory and a"
-                        + " new node id, by join(…), and add that." + said);
+                        + " was removed from the cluster: it is no longer needed, and its directory can be deleted."
+                        + " Remove the service that starts it. To use the machine again, start it with an empty"
+                        + " directory and a new node id, by join(…), and add that node." + said);
     }
 
     /** {@return the first sentence of a refusal, without its advice, which would duplicate the advice given here} */
@@ -186,6 +192,9 @@ public final class FoundingWait {
     public void confirmed() {
         over = true;
         awaited = List.of();
-        LOG.info("node {} votes from now on: {} of the other founders know its storage", identity.node(), agreed);
+        LOG.info(
+                "node {} votes from now on: {} of the other initial members have recorded its storage",
+                identity.node(),
+                agreed);
     }
 }

@@ -37,12 +37,12 @@ public final class Handshake {
     private final LongSupplier instanceId;
     private final Map<Integer, KnownStorage> storages = new ConcurrentHashMap<>();
     private volatile Register members;
-    private boolean borrows; // loop only: another node on this host verifies and records peer storages
-    private boolean contactRecorded; // loop only: the journal records a peer contact since the restart point
-    private volatile Levels required = Levels.NONE; // this and the next field are written under this object's lock
-    private volatile Set<Integer> lagging = Set.of(); // peers below the required levels
+    private boolean borrows; // Whether another node on this host verifies and records peer storages. Loop only.
+    private boolean contactRecorded; // Whether the journal records a peer contact since the restart point. Loop only.
+    private volatile Levels required = Levels.NONE; // This field and the next are written under this object's lock.
+    private volatile Set<Integer> lagging = Set.of(); // The peers that are below the required levels.
 
-    /** For a node whose members never change. */
+    /** Creates the handshake logic of a node whose members never change. */
     public Handshake(NodeIdentity identity) {
         this(
                 identity,
@@ -84,9 +84,9 @@ public final class Handshake {
     }
 
     /**
-     * Returns what is known of a node's storage. An initial member is pinned to its first storage until the log names
-     * one. For other nodes only the log decides, so that meeting a duplicate first does not cause the legitimate
-     * storage to be refused.
+     * Returns the known state of a node's storage. An initial member is pinned to its first storage until the log names
+     * a storage for it. For other nodes only the log decides, so that meeting a duplicate first does not cause the
+     * legitimate storage to be refused.
      */
     private KnownStorage known(int node, long storageId) {
         boolean pinned = identity.isFounder(node) && members.storage(node) == 0;
@@ -105,11 +105,11 @@ public final class Handshake {
      */
     public void borrow(int node, Handshake judge, int host) {
         borrows = true;
-        storages.put(node, Objects.requireNonNull(judge.storages.get(host), "the host was let in"));
+        storages.put(node, Objects.requireNonNull(judge.storages.get(host), "the peer's host has not been admitted"));
         noteLagging();
     }
 
-    /** {@return whether a peer's storage is known but not on the disk yet} */
+    /** {@return whether a peer's storage is known but its pin is not durable yet} */
     public boolean awaitsDisk(int node) {
         KnownStorage storage = storages.get(node);
         return storage != null && !storage.isDurable();
@@ -126,7 +126,7 @@ public final class Handshake {
             return null;
         }
         Pinned news = storage.news();
-        if (!contactRecorded) { // any record makes the next start set a new restart point
+        if (!contactRecorded) { // Any record makes the next start set a new restart point.
             contactRecorded = true;
             return news == null ? storage.pinned() : news;
         }
@@ -160,7 +160,7 @@ public final class Handshake {
         try {
             hello = HelloCodec.decode(bytes);
         } catch (WireException e) {
-            return refused(remote, "its greeting cannot be read: " + e.getMessage());
+            return refused(remote, "its handshake cannot be read: " + e.getMessage());
         }
         if (hello instanceof Hello.Refusal refusal) {
             return refused(remote, "it refuses this node: " + refusal.reason());
@@ -168,7 +168,11 @@ public final class Handshake {
         if (hello instanceof Hello.Client client) {
             String problem = clientProblem(client);
             return dialled != 0 || problem != null
-                    ? refused(remote, problem != null ? problem : "node " + dialled + " was dialled, a client answered")
+                    ? refused(
+                            remote,
+                            problem != null
+                                    ? problem
+                                    : "expected node " + dialled + " at this address, but a client responded")
                     : Verdict.client();
         }
         Hello.Member member = (Hello.Member) hello;
@@ -180,8 +184,8 @@ public final class Handshake {
     }
 
     /**
-     * Checks whether a member has a newly formatted storage whose founding record differs only in having today's larger
-     * limits. Such a member has lost its storage and does not belong to another cluster.
+     * Checks whether a member has a newly formatted storage whose founding record differs only in having larger limits.
+     * Such a member has lost its storage and does not belong to another cluster.
      */
     private boolean isFoundedAgain(Hello.Member member) {
         KnownStorage known = storages.get(member.from());
@@ -203,30 +207,29 @@ public final class Handshake {
             return excluded(
                     remote,
                     "node " + member.from()
-                            + " was removed from this cluster, and a removed id never returns. Its directory can be"
-                            + " deleted. To use the machine again, start it with an empty directory and a new node id, and add that",
+                            + " was removed from this cluster, and a removed id cannot be used again. Its directory"
+                            + " can be deleted. To use the machine again, start it with an empty directory and a new"
+                            + " node id, and add that node",
                     Cause.REMOVED,
                     member);
         }
         long named = members.storage(member.from());
         KnownStorage known = known(member.from(), named == 0 ? member.storageId() : named);
         if (known.storageId() != member.storageId() && named == 0 && !members.isMember(identity.node())) {
-            return refused( // a node that is not a member may be the one with the wrong directory, so it excludes no
-                    // member
+            return refused( // A non-member may have the wrong directory itself, so it does not exclude a member.
                     remote,
-                    "node " + member.from() + " comes with storage " + hex(member.storageId()) + ", but node "
-                            + identity.node()
-                            + ", which is not a member, knows it by " + hex(known.storageId())
+                    "node " + member.from() + " has storage " + hex(member.storageId()) + ", but node "
+                            + identity.node() + ", which is not a member, knows it by " + hex(known.storageId())
                             + ". If the cluster was bootstrapped again, start node " + identity.node()
                             + " with an empty directory. Leave the directories of the members as they are");
         } else if (known.storageId() != member.storageId()) {
             return excluded(
                     remote,
-                    "node " + member.from() + " comes with storage " + hex(member.storageId())
-                            + ", but is known here by "
+                    "node " + member.from() + " has storage " + hex(member.storageId()) + ", but is known here by "
                             + hex(known.storageId())
-                            + ": it has lost its memory, or a second process runs as this node. Start it with the directory that it had."
-                            + " If that is lost, the member is lost, too; the others go on as long as they are a majority",
+                            + ": it has lost its data, or a second process runs as this node. Start it with its"
+                            + " original directory. If that directory is lost, the member is lost too; the other"
+                            + " members continue as long as they are a majority",
                     Cause.ANOTHER_STORAGE,
                     member);
         }
@@ -234,16 +237,17 @@ public final class Handshake {
         if (problem != null) {
             return excluded(
                     remote,
-                    "node " + member.from() + " comes with an old copy of storage " + hex(member.storageId())
-                            + ": seen here was " + problem
-                            + ". Its directory was restored or copied, or has lost its end. Start the node with the original, and only once."
-                            + " If that is lost, the member is lost, too; the others go on as long as they are a majority",
+                    "node " + member.from() + " has an old copy of storage " + hex(member.storageId())
+                            + ": this node has seen " + problem
+                            + ". Its directory was restored or copied, or has lost the end of its journal. Start the"
+                            + " node with the original, and only once. If the original is lost, the member is lost"
+                            + " too; the other members continue as long as they are a majority",
                     Cause.OLD_COPY,
                     member);
         }
         known.canRead(member.bootCount(), member.levels(), member.instanceId());
         noteLagging();
-        return member.levels().covers(required) // read after noteLagging; mayRequire uses the opposite order
+        return member.levels().covers(required) // Read after noteLagging; mayRequire uses the opposite order.
                 ? Verdict.peer(member.from())
                 : refused(remote, "node " + member.from() + " " + AgreedLevels.lack(member.levels(), required));
     }
@@ -286,7 +290,7 @@ public final class Handshake {
         return lagging.contains(node);
     }
 
-    /** {@return a sentence that says why a peer is lagging; empty if it is not} */
+    /** {@return a sentence that explains why a peer is lagging; empty if it is not} */
     public String lack(int node) {
         return isLagging(node) ? "node " + node + " " + AgreedLevels.lack(levels(node), required) : "";
     }
@@ -300,7 +304,7 @@ public final class Handshake {
     /**
      * Raises the levels that peers must support, unless a member has since reconnected without them. Non-members, which
      * may never become members, do not block the change.
-     * @return false if a member lacks the levels, in which case nothing changes
+     * @return false if a member lacks the levels, in which case the required levels are unchanged
      */
     public synchronized boolean mayRequire(Levels levels) {
         Levels before = required;
@@ -340,7 +344,7 @@ public final class Handshake {
                         : null;
             }
         } catch (WireException e) {
-            return null; // judge has already reported the error
+            return null; // The error has already been reported by judge().
         }
         return null;
     }
@@ -349,10 +353,10 @@ public final class Handshake {
         if (client.version() != Hello.PROTOCOL_VERSION) {
             return versionProblem(client.version());
         } else if (client.cluster() != 0 && client.cluster() != identity.cluster()) {
-            return "the client looks for cluster " + hex(client.cluster())
-                    + ", to which the first member belongs that it has met; this is cluster " + hex(identity.cluster())
-                    + ". Either the members were started with different lists, quorums or limits, or the client names members of"
-                    + " two clusters";
+            return "the client expects cluster " + hex(client.cluster())
+                    + ", the cluster of the first member that it contacted; this is cluster " + hex(identity.cluster())
+                    + ". Either the members were started with different lists, quorums or limits, or the"
+                    + " client lists members of two clusters";
         } else if (client.group() != identity.group()) {
             return clientsGroupProblem(client.group());
         }
@@ -369,9 +373,11 @@ public final class Handshake {
             return foundedOtherwise(member);
         } else if (members.isOtherThan(member.firstChange())) {
             return "node " + member.from()
-                    + " belongs to another cluster that was founded alike: the members there were changed"
-                    + " first by " + hex(member.firstChange()) + ", and here by " + hex(members.firstChange())
-                    + ". One of the two was founded by an old command on empty directories: stop its nodes";
+                    + " belongs to another cluster that has the same bootstrap configuration: the first"
+                    + " membership change was " + hex(member.firstChange()) + " there, and "
+                    + hex(members.firstChange())
+                    + " here. One of the two clusters was bootstrapped by running an old start command on"
+                    + " empty directories: stop its nodes";
         } else if (InstanceId.differ(member.instanceId(), instanceId())) {
             return "node " + member.from()
                     + " belongs to another cluster that was bootstrapped with the same configuration:"
@@ -379,15 +385,15 @@ public final class Handshake {
                     + " is " + hex(instanceId())
                     + ". One of the two runs on a data directory of the other cluster: stop that node, and keep its directory";
         } else if (member.from() == identity.node()) {
-            return "duplicate node id: it says that it is node " + member.from() + ", with storage "
-                    + hex(member.storageId()) + ", and so is this one, with storage " + hex(identity.storageId())
-                    + "; start one of them with its own id and storage";
+            return "duplicate node id: the peer claims to be node " + member.from() + ", with storage "
+                    + hex(member.storageId()) + ", but this node has the same id, with storage "
+                    + hex(identity.storageId()) + "; start one of them with its own id and storage";
         } else if (!members.isMember(member.from()) && !member.levels().covers(Levels.MEMBERS)) {
-            return "node " + member.from() + " is no member of this cluster; its members are " + members.members();
+            return "node " + member.from() + " is not a member of this cluster; its members are " + members.members();
         } else if (dialled != 0 && member.from() != dialled) {
-            return "node " + dialled + " was dialled, but node " + member.from() + " answers at its address";
+            return "expected node " + dialled + " at this address, but node " + member.from() + " responded";
         } else if (member.to() != 0 && member.to() != identity.node()) {
-            return "it means to greet node " + member.to() + ", but this is node " + identity.node()
+            return "its handshake is addressed to node " + member.to() + ", but this is node " + identity.node()
                     + "; the addresses of the two are mixed up";
         }
         return null;
@@ -395,13 +401,13 @@ public final class Handshake {
 
     private static String versionProblem(int version) {
         return "it speaks version " + version + " of the protocol, this node speaks " + Hello.PROTOCOL_VERSION
-                + "; run versions of the library that know each other";
+                + "; run compatible versions of the library";
     }
 
     private String clientsGroupProblem(int group) {
         if (identity.group() == FoundingRecord.CATALOG) {
-            return "this is a PaxosHost: call its groups with HostClient, and see how it is with PaxosHost.status()."
-                    + " PaxosClient, PaxosNode and the command paxos are for single nodes";
+            return "this is a PaxosHost: call its groups with HostClient, and get its status with"
+                    + " PaxosHost.status(). PaxosClient, PaxosNode and the paxos command are for single nodes";
         } else if (group == FoundingRecord.CATALOG) {
             return "this is a PaxosNode: call it with PaxosClient. HostClient and PaxosHost are for hosts";
         }
@@ -418,25 +424,25 @@ public final class Handshake {
         try {
             theirs = FoundingRecordCodec.decode(member.foundingRecord());
         } catch (WireException e) {
-            return "node " + member.from() + " is of cluster " + hex(member.cluster()) + ", node " + identity.node()
-                    + " of cluster " + hex(identity.cluster()) + " (" + e.getMessage() + ")";
+            return "node " + member.from() + " belongs to cluster " + hex(member.cluster()) + ", node "
+                    + identity.node() + " to cluster " + hex(identity.cluster()) + " (" + e.getMessage() + ")";
         }
         boolean sameMeaning = Founding.meanTheSame(theirs, identity.founding());
-        return "node " + member.from() + " belongs to another cluster, or was founded differently: "
+        return "node " + member.from() + " belongs to another cluster, or was bootstrapped differently: "
                 + Founding.differences(
                         theirs,
                         (member.from() == identity.node() ? "at the other node " : "at node ") + member.from(),
                         identity.founding(),
                         "at node " + identity.node())
                 + (sameMeaning
-                        ? ". Both mean the same, but an earlier version compares the texts: start all members with addresses in"
-                                + " lower case, and with 127.0.0.1 for this machine"
-                        : ". Start all members with the same")
-                + ". A member that has never voted takes the correction, with the directory that it has; one that has voted keeps"
-                + " what it was founded with"
+                        ? ". The two are equivalent, but an earlier version compares them as text: start all members"
+                                + " with addresses in lower case, and with 127.0.0.1 for this machine"
+                        : ". Start all members with the same configuration")
+                + ". A member that has never voted accepts the correction on its existing directory; a member"
+                + " that has voted keeps its bootstrap configuration"
                 + (sameMeaning
-                        ? ". A member that is started for the first time after others have voted joins them on a directory that the"
-                                + " earlier version has formatted: empty its directory, and start that version once"
+                        ? ". A member that first starts after others have voted needs a directory that the earlier"
+                                + " version has formatted: empty its directory, and start that version once"
                         : "");
     }
 
@@ -454,15 +460,16 @@ public final class Handshake {
         if (envelope.cluster() != identity.cluster() || envelope.group() != identity.group()) {
             return "it is for group " + envelope.group() + " of cluster " + hex(envelope.cluster());
         } else if (envelope.from() != node) {
-            return "it says that node " + envelope.from() + " sent it";
+            return "it names node " + envelope.from() + " as its sender";
         } else if (envelope.to() != identity.node()) {
             return "it is for node " + envelope.to();
         }
         KnownStorage known = storages.get(node);
         if (known == null || known.storageId() != envelope.storageId()) {
-            return "it comes from storage " + hex(envelope.storageId()) + ", which the node is not known by";
+            return "it comes from storage " + hex(envelope.storageId())
+                    + ", which is not the known storage of that node";
         } else if (!known.isDurable()) {
-            return "its storage is not on this node's disk yet";
+            return "its storage is not durably recorded on this node yet";
         } else if (isLagging(node)) {
             return "it " + AgreedLevels.lack(known.levels(), required);
         }

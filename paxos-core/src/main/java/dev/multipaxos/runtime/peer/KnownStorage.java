@@ -22,16 +22,16 @@ final class KnownStorage {
     private final int node;
     private final long storageId;
 
-    // guarded by this
-    private boolean durable; // the pin is on this node's disk
-    private long bootCount; // the latest run observed
-    private long lifeId; // of that run; 0 if unknown
-    private long restartToken; // of the restart point in that run; 0 if unknown
-    private Levels levels = Levels.NONE; // last announced in that run
-    private long instanceId; // from the last handshake in that run
-    private long position; // the highest observed in any run
-    private long positionBefore; // the highest observed before the latest run, which cannot have started below it
-    private boolean noted; // a record was handed out for writing
+    // The following fields are guarded by this.
+    private boolean durable; // Whether the pin is on this node's disk.
+    private long bootCount; // The boot count of the latest observed run.
+    private long lifeId; // The id of that run, or 0 if unknown.
+    private long restartToken; // The token of that run's restart point, or 0 if unknown.
+    private Levels levels = Levels.NONE; // The levels last announced in that run.
+    private long instanceId; // The instance id from the last handshake in that run.
+    private long position; // The highest position observed in any run.
+    private long positionBefore; // The highest position observed before the latest run, which cannot start lower.
+    private boolean noted; // Whether a record was returned for writing.
     private long notedBootCount;
     private long notedPosition;
 
@@ -74,10 +74,10 @@ final class KnownStorage {
      */
     synchronized @Nullable String problem(long life, long id, long at, @Nullable RestartPoint point) {
         if (life < bootCount) {
-            return "its life " + bootCount + ", and this is life " + life;
+            return "its boot count " + bootCount + ", but its boot count is now " + life;
         }
         if (life == bootCount && lifeId != 0 && id != 0 && id != lifeId) {
-            return "another life " + life;
+            return "a different run with boot count " + life;
         }
         long least = life == bootCount ? positionBefore : position;
         if (at < least) {
@@ -107,8 +107,8 @@ final class KnownStorage {
         } else if (point.bootCount() <= bootCount) {
             return restartToken == 0
                     ? null
-                    : "another life " + bootCount + "; this storage has had no contact since its life "
-                            + (point.bootCount() - 1);
+                    : "a different run with boot count " + bootCount
+                            + "; this storage has had no contact since boot count " + (point.bootCount() - 1);
         }
         return point.position() < position
                 ? "position " + position + " of its journal, which ended at " + point.position()
@@ -118,7 +118,7 @@ final class KnownStorage {
 
     /** Records the levels and instance id announced in a run that passed {@link #problem}. */
     synchronized void canRead(long life, Levels said, long itsInstanceId) {
-        if (life == bootCount) { // otherwise the peer has restarted since
+        if (life == bootCount) { // Otherwise the peer has restarted since.
             levels = said;
             instanceId = itsInstanceId;
         }
@@ -153,7 +153,7 @@ final class KnownStorage {
         return pinned();
     }
 
-    /** {@return what is known now} */
+    /** {@return the record of the currently known state} */
     synchronized Pinned pinned() {
         return new Pinned(node, storageId, bootCount, position, cluster, restartToken, null);
     }

@@ -26,7 +26,7 @@ public final class Outbox implements Driver.Network {
     /**
      * Creates an outbox.
      * @param storage provides the journal position for each envelope
-     * @param isLagging tests whether a peer lacks the required feature levels, in which case nothing is sent to it
+     * @param isLagging tests whether a peer lacks the required feature levels, in which case no messages are sent to it
      */
     public Outbox(Transport transport, NodeIdentity identity, JournalWriter storage, IntPredicate isLagging) {
         this.isLagging = isLagging;
@@ -38,7 +38,7 @@ public final class Outbox implements Driver.Network {
     @Override
     public void send(int to, Message message) {
         boolean inVain =
-                // the response could not be stored
+                // On a full disk, the response could not be stored.
                 message instanceof Message.CatchUpRequest && storage.space().isFull();
         if (inVain || isLagging.test(to)) {
             return;

@@ -97,7 +97,7 @@ public final class PeerGate implements Transport.Receiver {
     @Override
     public Transport.Verdict onHello(int dialled, String remote, Bytes hello) {
         Transport.Verdict verdict = handshake.judge(dialled, remote, hello);
-        // an inbound connection must not be able to stop the node
+        // An inbound connection must not be able to stop the node.
         Hello.Refusal exclusion = dialled == 0 ? null : handshake.exclusion(hello);
         if (exclusion != null) {
             mailbox.add(new Excluded(exclusion));
@@ -111,7 +111,7 @@ public final class PeerGate implements Transport.Receiver {
         try {
             return (Hello.Member) HelloCodec.decode(hello);
         } catch (WireException e) {
-            throw new IllegalStateException("it was read before", e);
+            throw new IllegalStateException("cannot decode a handshake that was decoded before", e);
         }
     }
 
@@ -160,7 +160,7 @@ public final class PeerGate implements Transport.Receiver {
         mailbox.add(new Reachable(node, false));
     }
 
-    /** {@return the peers that can be reached, ascending; any thread} */
+    /** {@return the reachable peers, in ascending order} Any thread may call this. */
     public Set<Integer> connected() {
         synchronized (connected) {
             return new TreeSet<>(connected);

@@ -31,8 +31,8 @@ public final class Raising {
     private final boolean usesEvents;
     private final Handshake handshake;
     private final Supplier<Set<Integer>> connected;
-    private Levels proposed = Levels.NONE; // since this node became leader
-    private boolean due = true; // a check is due
+    private Levels proposed = Levels.NONE; // The levels proposed since this node became leader.
+    private boolean due = true; // Whether a check is due.
     private String waitsFor = "";
     private @Nullable AgreedLevels ofHosts;
 
@@ -195,8 +195,8 @@ public final class Raising {
     }
 
     /**
-     * Checks that, when members have different limits, the smallest frame holds what the member with the highest limits
-     * may send: its largest value plus the data that precedes it in a frame.
+     * Checks that, when members have different limits, the smallest frame holds the largest message that the member
+     * with the highest limits may send: its largest value plus the data that precedes it in a frame.
      */
     private boolean hasRoom(Levels levels) {
         int largest = Math.max(identity.valueBytes(levels), batchBytes);
@@ -223,10 +223,10 @@ public final class Raising {
         String now = missing.toString();
         if (!missing.isEmpty() && !now.equals(waitsFor)) {
             LOG.info(
-                    "node {} has {}; the cluster goes on with {} until every member has that: {}",
+                    "node {} supports {}; the cluster stays at {} until every member supports the same: {}",
                     identity.node(),
                     identity.levels(),
-                    agreed.now().raisedTo(new Levels(Levels.KNOWN, 0, 0, 0)), // only the application's part is raised
+                    agreed.now().raisedTo(new Levels(Levels.KNOWN, 0, 0, 0)), // Only the application's part is raised.
                     now);
         }
         waitsFor = now;

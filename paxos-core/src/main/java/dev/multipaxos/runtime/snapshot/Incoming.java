@@ -28,7 +28,7 @@ final class Incoming {
     private int from;
     private int partBytes;
     private int ahead = 1;
-    private long asked; // the byte offset up to which chunks were requested
+    private long asked; // The byte offset up to which chunks were requested.
     private long askedNanos;
     private long progressNanos;
     private long retryNanos = RETRY_NANOS_MIN;
@@ -130,7 +130,7 @@ final class Incoming {
         checksum.update(bytes.array(), bytes.offset(), bytes.length());
         progressNanos = nowNanos;
         retryNanos = RETRY_NANOS_MIN;
-        if (bytes.length() < partBytes && !isWhole()) { // smaller chunks: the outstanding requests would leave gaps
+        if (bytes.length() < partBytes && !isWhole()) { // With smaller chunks, outstanding requests leave gaps.
             partBytes = bytes.length();
             asked = writer.position();
         } else {

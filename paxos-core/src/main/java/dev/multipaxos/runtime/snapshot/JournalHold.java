@@ -20,14 +20,14 @@ final class JournalHold {
      */
     private static final int SNAPSHOTS = 4;
 
-    private static final int MARKS = 16; // marks within the smallest limit
+    private static final int MARKS = 16; // The number of marks within the smallest limit.
 
     /** The slots above {@code slot} are stored after {@code position} in the journal. */
     private record Mark(long slot, long position) {}
 
     private final boolean isBounded;
     private final long usualBytesMax;
-    private final ArrayDeque<Mark> marks = new ArrayDeque<>(); // ascending
+    private final ArrayDeque<Mark> marks = new ArrayDeque<>(); // In ascending order.
     private long lowest;
 
     /** If snapshots are taken only on demand, the application controls the journal size and no limit applies. */

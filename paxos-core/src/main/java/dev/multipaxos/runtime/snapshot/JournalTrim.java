@@ -8,9 +8,9 @@ import java.util.function.LongUnaryOperator;
 import org.slf4j.Logger;
 
 /**
- * What the journal may let go of: the log that a snapshot or the state machine's own store stands for, but for what is held for
- * members that are being sent a snapshot. Nothing is kept for those that merely lag where the journal is damaged, or the disk has
- * little room. Owned by the event loop.
+ * Decides which part of the journal may be truncated: the log that a snapshot or the state machine's own store covers,
+ * except for the part that is retained for members that are receiving a snapshot. If the journal is corrupt or disk
+ * space is low, no log is retained for members that merely lag. Owned by the event loop.
  */
 public final class JournalTrim {
     private static final Logger LOG = NodeLog.of(JournalTrim.class);
@@ -21,27 +21,26 @@ public final class JournalTrim {
     private final LongUnaryOperator lowestNeeded;
     private final LongConsumer snapshotted;
     private final JournalHold hold;
-    private final long trimmedBefore; // up to this slot, by earlier lives
+    private final long trimmedBefore; // Earlier runs trimmed the journal up to this slot.
 
-    private long counting; // the slot up to which a snapshot stands for the log
-    private long stored; // the slot up to which the state machine has stored its state itself
-    private boolean due; // the last life ended before it had trimmed
-    private long damagedEnd; // a journal position: while anything below is kept, so is damage; 0 if there is none
-    private boolean isTight; // the disk has little room
-    private boolean hasRolled; // old segments must go even if they hold no slot
-    private long snapshotBytes; // of the last one that was taken in this life
-    private long letGoUpTo; // what is held below was let go, and that is logged
+    private long counting; // A snapshot covers the log up to this slot.
+    private long stored; // The state machine's own store covers the log up to this slot.
+    private boolean due; // Whether the last run ended before it had trimmed.
+    private long damagedEnd; // The journal below this position contains corruption; 0 if there is none.
+    private boolean isTight; // Whether disk space is low.
+    private boolean hasRolled; // Whether old segments must be deleted even if they hold no slot.
+    private long snapshotBytes; // The size of the last snapshot taken in this run.
+    private long letGoUpTo; // The release of retained log up to this slot has been logged.
 
     /**
-     * Begins.
-     *
-     * @param self this node
-     * @param retention what is kept
-     * @param past what was trimmed and what is damaged already
-     * @param storage trims
-     * @param lowestNeeded the lowest slot, of those from the given one on, that must stay in the journal for somebody who is being
-     *     sent a snapshot; {@link Long#MAX_VALUE} if none must
-     * @param snapshotted tells the core that something durable of this node's own stands for the log up to a slot
+     * Creates an instance.
+     * @param self this node's id
+     * @param retention the retention settings
+     * @param past the truncation point and the corruption found at startup
+     * @param storage performs the truncation
+     * @param lowestNeeded returns the lowest slot, at or above its argument, that must stay in the journal for a member
+     *     that is receiving a snapshot; {@link Long#MAX_VALUE} if there is none
+     * @param snapshotted notifies the core that durable state of this node covers the log up to a slot
      */
     public JournalTrim(
             int self,
@@ -60,13 +59,15 @@ public final class JournalTrim {
         this.damagedEnd = past.isDamaged() ? storage.writer().position() : 0;
     }
 
-    /** The node begins with a snapshot that counts and ends here; the last life may have ended before it had trimmed. */
+    /**
+     * Sets the slot of the snapshot that covers the log at startup. The last run may have ended before it had trimmed.
+     */
     void begin(long slot) {
         counting = slot;
         due = slot > trimmedBefore;
     }
 
-    /** Does what the last life has left to do. Once in a few ticks. */
+    /** Performs a trim that the last run left undone. Called every few ticks. */
     void sweep() {
         if (due) {
             due = false;
@@ -74,18 +75,21 @@ public final class JournalTrim {
         }
     }
 
-    /** {@return the slot up to which a snapshot stands for the log} */
+    /** {@return the slot up to which a snapshot covers the log} */
     long counting() {
         return counting;
     }
 
-    /** From now on a snapshot of this node's own stands for the log up to its end; what follows lies behind a journal position. */
+    /** Records that a local snapshot covers the log up to a slot. Later slots are stored after the journal position. */
     void counts(long slot, long position) {
         counting = Math.max(counting, slot);
         standsFor(slot, position);
     }
 
-    /** From now on the state machine's own store stands for the log up to a slot; what follows lies behind a journal position. */
+    /**
+     * Records that the state machine's own store covers the log up to a slot. Later slots are stored after the journal
+     * position.
+     */
     void stored(long slot, long position) {
         stored = slot;
         standsFor(slot, position);
@@ -97,27 +101,27 @@ public final class JournalTrim {
         trim();
     }
 
-    /** From now on a member's snapshot stands for the log up to its end. */
+    /** Records that a snapshot from another member covers the log up to a slot. */
     void installed(long slot) {
         counting = slot;
     }
 
-    /** A snapshot was taken: the next one that a member is sent will be about as large. */
+    /** Records the size of a new snapshot, as an estimate for the next snapshot that is sent to a member. */
     void taken(long bytes) {
         snapshotBytes = bytes;
     }
 
-    /** {@return the journal position below which something is damaged; 0 if nothing is} */
+    /** {@return the journal position below which there is corruption; 0 if there is none} */
     long damagedEnd() {
         return damagedEnd;
     }
 
-    /** Something is damaged below a journal position, and is not to be kept. */
+    /** Records that the journal is corrupt below a position, so that this part is not retained. */
     void damaged(long upTo) {
         damagedEnd = Math.max(damagedEnd, upTo);
     }
 
-    /** The disk has little room, or has it again. */
+    /** Records whether disk space is low. */
     void onRoom(boolean tight) {
         isTight = tight;
     }
@@ -128,7 +132,7 @@ public final class JournalTrim {
         storage.roll();
     }
 
-    /** Lets go of all that may go. */
+    /** Truncates as much of the journal as possible. */
     void trim() {
         long held = isTight ? Long.MAX_VALUE : hold.lowest(storage.writer().position(), snapshotBytes);
         long upTo = Math.min(Math.max(counting, stored), lowestNeeded.applyAsLong(held) - 1);
@@ -142,11 +146,11 @@ public final class JournalTrim {
         if (needed <= upTo && needed > letGoUpTo) {
             letGoUpTo = upTo;
             LOG.warn(
-                    "node {} lets go of the log from slot {} on, though a member needs it behind the snapshot that it is being sent: {}."
-                            + " The member gets a newer snapshot in its place",
+                    "node {} truncates the log from slot {} on, although a member needs it after the"
+                            + " snapshot that it is receiving: {}. The member will receive a newer snapshot instead",
                     self,
                     needed,
-                    isTight ? "the disk has little room" : "too much log has gathered behind it");
+                    isTight ? "disk space is low" : "too much log has accumulated after the snapshot");
         }
     }
 }

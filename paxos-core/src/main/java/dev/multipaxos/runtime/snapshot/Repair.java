@@ -4,35 +4,35 @@ import dev.multipaxos.retry.Backoff;
 import dev.multipaxos.runtime.execution.Applier;
 
 /**
- * Whether a snapshot is to take the place of what the disk has lost. Such a snapshot is taken though nothing may have been executed
- * since the last one, and taken again if it fails. From then on every trim lets go of what is damaged, as soon as that is obsolete
- * and not in the segment in use ({@link JournalTrim}). Owned by the event loop.
+ * Decides when a snapshot must replace data that the disk has lost. Such a repair snapshot is taken even if no command
+ * was executed since the last snapshot, and is retried if it fails. Afterwards every trim deletes the corrupt part of
+ * the journal as soon as that part is obsolete and not in the active segment ({@link JournalTrim}). Owned by the event
+ * loop.
  */
 final class Repair {
 
-    /** A repair that failed is tried again after so many sweeps, a second; the pause doubles with each that fails. */
+    /** The number of sweeps (one second) before a failed repair is retried. The delay doubles with each failure. */
     private static final int PAUSE_SWEEPS = 50;
 
-    private static final int PAUSE_SWEEPS_MAX = 64 * PAUSE_SWEEPS; // which makes it about a minute
+    private static final int PAUSE_SWEEPS_MAX = 64 * PAUSE_SWEEPS; // About a minute.
 
     private final Applier apply;
     private final JournalTrim trim;
-    private final long chosenUpTo; // no snapshot below stands for all that the disk has lost
-    private final long damagedSlot; // the last of which the start has found records lost
-    private final long lostUpTo; // a member's snapshot that ends below does not stand for all that is lost or trimmed
+    private final long chosenUpTo; // A snapshot must reach this slot to cover all lost data.
+    private final long damagedSlot; // The last slot whose records were found lost at startup.
+    private final long lostUpTo; // A member's snapshot must reach this slot to cover all lost or trimmed slots.
 
-    private boolean due; // a snapshot is to be taken though nothing was executed since the last
-    private boolean running; // the snapshot that is being taken is a repair
-    private long repairedSlot = -1; // what was executed when the last one was begun that has not failed
-    private int pause; // so many sweeps until the next attempt
-    private int failures; // of repairs, in a row
+    private boolean due; // Whether a snapshot is needed even if no command was executed since the last one.
+    private boolean running; // Whether the snapshot in progress is a repair.
+    private long repairedSlot = -1; // The executed slot at the start of the last repair, unless that failed.
+    private int pause; // The number of sweeps until the next attempt.
+    private int failures; // The number of consecutive failed repairs.
 
     /**
-     * Begins.
-     *
-     * @param past what the disk has lost before
-     * @param apply says how far the state machine is
-     * @param trim lets go of what is damaged
+     * Creates an instance.
+     * @param past the losses found at startup
+     * @param apply provides the state machine's progress
+     * @param trim deletes the corrupt part of the journal
      */
     Repair(Past past, Applier apply, JournalTrim trim) {
         this.apply = apply;
@@ -44,28 +44,27 @@ final class Repair {
         this.due = past.isDamaged() || snapshotLost;
     }
 
-    /** {@return whether something is lost for which no snapshot was begun yet} */
+    /** {@return whether data is lost and no snapshot has been started to replace it} */
     boolean isDue() {
         return due;
     }
 
-    /** {@return whether the state machine has not got back yet what the disk had lost of the log; any thread} */
+    /** {@return whether the state machine has yet to execute slots that the disk has lost} Any thread may call this. */
     boolean isRebuilding() {
         return apply.executedUpTo() < chosenUpTo;
     }
 
-    /** {@return what is told to who asks for a snapshot meanwhile} */
+    /** {@return the exception for a caller that requests a snapshot while the node is rebuilding} */
     IllegalStateException refusal() {
         return new IllegalStateException(
-                "the node has lost a part of its log or its snapshot, and is getting it back from"
-                        + " the other members. It can take a snapshot again when it has executed slot " + chosenUpTo);
+                "the node has lost a part of its log or its snapshot, and is fetching it from the other"
+                        + " members. It can take a snapshot again when it has executed slot " + chosenUpTo);
     }
 
     /**
-     * Looks whether it is time, once in a few ticks.
-     *
-     * @param taking whether a snapshot is being taken, for whatever reason
-     * @return whether the repair begins now, with another one
+     * Checks whether a repair is due. Called every few ticks.
+     * @param taking whether a snapshot is in progress, for any reason
+     * @return whether a repair begins now, in which case the caller starts a snapshot
      */
     boolean sweep(boolean taking) {
         if (pause > 0) {
@@ -81,23 +80,26 @@ final class Repair {
         return true;
     }
 
-    /** The snapshot that is begun now takes the place of one that is lost, or may be: if it fails, there must be another. */
+    /**
+     * Marks the snapshot that begins now as a repair: it replaces a snapshot that is or may be lost, so it must be
+     * retried if it fails.
+     */
     void begin() {
         running = true;
     }
 
-    /** {@return whether the snapshot that is being taken is a repair} */
+    /** {@return whether the snapshot in progress is a repair} */
     boolean isRunning() {
         return running;
     }
 
-    /** The snapshot that was being taken is there, or was not needed. */
+    /** Records that the snapshot in progress has succeeded, or was not needed. */
     void succeeded() {
         failures = running ? 0 : failures;
         running = false;
     }
 
-    /** The snapshot that was being taken has failed. */
+    /** Records that the snapshot in progress has failed. */
     void failed() {
         repairedSlot = -1;
         if (running) {
@@ -108,16 +110,15 @@ final class Repair {
         running = false;
     }
 
-    /** A member's snapshot was restored, and stands for what is lost if it goes far enough. */
+    /** Records that a member's snapshot was restored. No repair is needed if it covers all lost slots. */
     void installed(long slot) {
         due &= slot < lostUpTo;
     }
 
     /**
-     * The journal has lost something below a position. The storage says so again and again; another snapshot is taken only if that
-     * can help more than the last one did.
-     *
-     * @return whether it can
+     * Handles corruption of the journal below a position. The storage reports it repeatedly, so another snapshot is
+     * taken only if it can repair more than the last snapshot did.
+     * @return whether another snapshot is needed
      */
     boolean onJournalDamaged(long upTo) {
         boolean helps = upTo > trim.damagedEnd() || apply.executedUpTo() > repairedSlot;
@@ -129,9 +130,9 @@ final class Repair {
     }
 
     /**
-     * A snapshot is lost, which the journal needs if the state machine has no store of its own.
-     *
-     * @return whether it does
+     * Handles the loss of a snapshot. The node needs that snapshot if it covers the trimmed log and the state machine
+     * has no store of its own.
+     * @return whether the snapshot was needed
      */
     boolean onSnapshotDamaged(long slot) {
         boolean needed = slot >= trim.counting() && !apply.isDurable();

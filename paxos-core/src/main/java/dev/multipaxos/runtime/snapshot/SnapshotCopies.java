@@ -15,22 +15,24 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads this node's snapshots for operators who copy them away, a part at a time, at the rate at which members get
- * theirs. A snapshot that is being copied stays until nothing was heard for a while. Owned by the thread of {@link
- * TransferJob}.
+ * Serves this node's snapshots to operators that copy them, in chunks and under the same rate limit as transfers to
+ * members. A snapshot that is being copied is retained until the requests for it time out. Owned by the thread of
+ * {@link TransferJob}.
  */
 final class SnapshotCopies {
 
-    /** Whoever was not heard of for so long does not go on. */
+    /** A copy is abandoned if no request arrives for this long. */
     private static final long SILENT_NANOS_MAX = 30_000_000_000L;
-    /** So many snapshots may be kept for copies: each takes room on the disk that the node wants back. */
+    /**
+     * The maximum number of snapshots retained for copies. Each one occupies disk space that the node would reclaim.
+     */
     private static final int OPEN_MAX = 4;
 
     /** A snapshot that is being copied. */
     private static final class Copy {
         private final SnapshotStore.Reader reader;
         private long heardNanos;
-        private boolean isActive; // a part has been requested, and the last part has not been sent
+        private boolean isActive; // Whether a chunk was requested and the last chunk has not been sent.
 
         Copy(SnapshotStore.Reader reader) {
             this.reader = reader;
@@ -50,7 +52,7 @@ final class SnapshotCopies {
         this.partBytesMax = partBytesMax;
     }
 
-    /** {@return the answer to an operator who wants to know which snapshot there is, or a part of it} */
+    /** {@return the response to an operator's request for the newest snapshot's id, or for a chunk of a snapshot} */
     Operated answer(Operate asked, long nowNanos) {
         try {
             return asked.task() == Task.SNAPSHOT ? newest(asked, nowNanos) : part(asked, nowNanos);
@@ -59,7 +61,7 @@ final class SnapshotCopies {
         }
     }
 
-    /** Finds the newest snapshot, on trial or not, which stays for a while from now on. */
+    /** Finds the newest snapshot, whether verified or not, and retains it until the timeout. */
     private Operated newest(Operate asked, long nowNanos) throws StorageException {
         SnapshotStore.Id onTrial = store.onTrial(group);
         SnapshotStore.Id id = onTrial != null ? onTrial : store.latest(group);
@@ -68,15 +70,16 @@ final class SnapshotCopies {
                     asked.id(),
                     Status.QUERY_FAILED,
                     "this node has no snapshot that reaches slot " + asked.slot()
-                            + ": nothing was executed yet, or `restore` has left a part of the last one unread. Ask another member");
+                            + ": either no command has been executed yet, or `restore` has left a part of the last"
+                            + " snapshot unread. Ask another member");
         }
-        copy(id, nowNanos); // The operator may not want a copy, so the response does not wait for a free place.
+        copy(id, nowNanos); // The operator may not want a copy, so respond even if OPEN_MAX is reached.
         return new Operated(asked.id(), Status.OK, id.slot(), id.bytes(), id.checksum(), Bytes.EMPTY);
     }
 
     private Operated part(Operate asked, long nowNanos) throws StorageException {
         SnapshotStore.Id id = new SnapshotStore.Id(group, asked.slot(), asked.bytes(), asked.checksum());
-        Copy copy = copy(id, nowNanos); // which stays though its turn may come late
+        Copy copy = copy(id, nowNanos); // This retains the snapshot even while the request is throttled.
         if (copy == null) {
             return busy(asked);
         }
@@ -91,7 +94,7 @@ final class SnapshotCopies {
     }
 
     private static Operated busy(Operate asked) {
-        return new Operated(asked.id(), Status.OVERLOADED, "other copies are under way");
+        return new Operated(asked.id(), Status.OVERLOADED, "other copies are in progress");
     }
 
     private @Nullable Copy copy(SnapshotStore.Id id, long nowNanos) throws StorageException {
@@ -114,7 +117,7 @@ final class SnapshotCopies {
         return copy;
     }
 
-    /** Releases the oldest snapshot whose copy has finished or never began. {@return whether there was one} */
+    /** Releases the oldest snapshot whose copy has finished or never began, and returns whether there was one. */
     private boolean releaseInactive() {
         Optional<SnapshotStore.Id> oldest = open.entrySet().stream()
                 .filter(entry -> !entry.getValue().isActive)
@@ -124,7 +127,7 @@ final class SnapshotCopies {
         return oldest.isPresent();
     }
 
-    /** Lets go of what nobody copies any more. */
+    /** Releases the snapshots whose copies have timed out. */
     void step(long nowNanos) {
         Iterator<Copy> copies = open.values().iterator();
         while (copies.hasNext()) {
@@ -136,7 +139,7 @@ final class SnapshotCopies {
         }
     }
 
-    /** {@return when {@link #step} has something to do; {@link Long#MAX_VALUE} if never} */
+    /** {@return when {@link #step} is next due; {@link Long#MAX_VALUE} if never} */
     long dueNanos() {
         long due = Long.MAX_VALUE;
         for (Copy copy : open.values()) {
@@ -145,7 +148,7 @@ final class SnapshotCopies {
         return due;
     }
 
-    /** Lets every snapshot go. */
+    /** Releases all snapshots. */
     void close() {
         open.values().forEach(copy -> copy.reader.close());
     }

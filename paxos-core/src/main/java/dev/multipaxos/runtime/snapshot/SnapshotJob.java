@@ -19,13 +19,13 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * Writes captured states, one at a time, and tells the loop how that went. What the state machine or the disk makes impossible
- * costs the snapshot and nothing else; the one before it stays.
+ * Writes captured states as snapshots, one at a time, and reports the result to the loop. A failure of the state
+ * machine or the disk fails only that snapshot. The previous snapshot is kept.
  */
 public final class SnapshotJob implements Job {
     private static final Logger LOG = NodeLog.of(SnapshotJob.class);
 
-    /** A snapshot is durable, and counts unless it is on trial. */
+    /** Reports that a snapshot is durable. It replaces the log unless it is unverified (on trial). */
     public record Taken(SnapshotStore.Id id, long writtenMillis, boolean onTrial) implements Mail<SnapshotEvents> {
         @Override
         public void deliverTo(SnapshotEvents loop) {
@@ -33,7 +33,7 @@ public final class SnapshotJob implements Job {
         }
     }
 
-    /** The snapshot that was on trial counts. */
+    /** Reports that the unverified snapshot was promoted, and now replaces the log. */
     record Settled(SnapshotStore.Id id) implements Mail<SnapshotEvents> {
         @Override
         public void deliverTo(SnapshotEvents loop) {
@@ -41,7 +41,7 @@ public final class SnapshotJob implements Job {
         }
     }
 
-    /** An attempt has failed; everything is as it was. */
+    /** Reports that an attempt has failed without changing any state. */
     public record Failed(long slot, Throwable why) implements Mail<SnapshotEvents> {
         @Override
         public void deliverTo(SnapshotEvents loop) {
@@ -49,7 +49,7 @@ public final class SnapshotJob implements Job {
         }
     }
 
-    /** How often it is looked whether the journal has got as far as a captured state. */
+    /** The interval at which the thread checks whether the journal has reached the slot of a captured state. */
     private static final long LOOK_MILLIS = 10;
 
     private final int node;
@@ -60,7 +60,7 @@ public final class SnapshotJob implements Job {
     private final Meters meters;
     private final Object lock = new Object();
     private @Nullable CapturedState captured; // guarded by lock
-    private SnapshotStore.@Nullable Id settled; // guarded by lock; to be
+    private SnapshotStore.@Nullable Id settled; // The snapshot to promote; guarded by lock.
     private volatile boolean onTrial;
     private volatile LongSupplier vouchedUpTo = () -> Long.MAX_VALUE;
     private volatile boolean finished;
@@ -81,7 +81,9 @@ public final class SnapshotJob implements Job {
         this.meters = meters;
     }
 
-    /** Hands over a state; the one before has been answered. Any thread. */
+    /**
+     * Submits a state for writing. The result of the previous one must have been reported. Any thread may call this.
+     */
     public void write(CapturedState state) {
         synchronized (lock) {
             captured = state;
@@ -90,19 +92,19 @@ public final class SnapshotJob implements Job {
     }
 
     /**
-     * Has its thread write no snapshot on trial before the journal says that the slots in it are chosen, as it does a heartbeat later: a
-     * start that used the snapshot and then lets it go must find them there.
+     * Delays each unverified snapshot until the journal records that its slots are chosen, which happens a heartbeat
+     * later. A restart that uses the snapshot and then discards it must find those slots in the journal.
      */
     void follow(LongSupplier journal) {
         vouchedUpTo = journal;
     }
 
-    /** Says whether those that are captured from now on are on trial first. The loop. */
+    /** Sets whether the snapshots captured from now on start as unverified. Called by the loop. */
     void putOnTrial(boolean first) {
         onTrial = first;
     }
 
-    /** Ends the trial of a snapshot, which counts then; answered by {@link Settled}, or by {@link Failed}. The loop. */
+    /** Promotes an unverified snapshot. The result is {@link Settled} or {@link Failed}. Called by the loop. */
     void settle(SnapshotStore.Id id) {
         synchronized (lock) {
             settled = id;
@@ -110,22 +112,26 @@ public final class SnapshotJob implements Job {
         }
     }
 
-    /** {@return whether a snapshot was dismissed and none has been restored since that goes as far} */
+    /**
+     * {@return whether a snapshot was discarded, and no snapshot that reaches the same slot has been restored since}
+     */
     boolean hasDismissed() {
         return store.hasDismissed(founding.group());
     }
 
-    /** {@return whether that was one over which {@code restore} failed} */
+    /** {@return whether that snapshot was discarded because {@code restore} failed} */
     boolean hasFailed() {
         return store.hasFailed(founding.group());
     }
 
     /**
-     * The state machine has not read all of the snapshot on trial. Before the thread runs.
-     *
-     * @param isNeeded whether the log does not say by itself what is in it; then it counts all the same
-     * @param trimmedUpTo the slot up to which the log is trimmed; it counts too if no other snapshot goes so far and is whole
-     * @return the last slot that a snapshot stands for which counts; 0 if there is none
+     * Discards or promotes the unverified snapshot after the state machine has read only a part of it. Called before
+     * the thread runs.
+     * @param isNeeded whether the log alone cannot reproduce the snapshot's state, in which case the snapshot is
+     *     promoted
+     * @param trimmedUpTo the slot up to which the log is trimmed; the snapshot is also promoted if no other intact
+     *     snapshot reaches this slot
+     * @return the slot of the latest promoted snapshot; 0 if there is none
      */
     long endTrial(boolean isNeeded, long trimmedUpTo) {
         try {
@@ -139,14 +145,14 @@ public final class SnapshotJob implements Job {
             return counting == null ? 0 : counting.slot();
         } catch (StorageException e) {
             LOG.warn(
-                    "node {} keeps its log, as it could not find out which of its snapshots counts: {}",
+                    "node {} keeps its log, because it could not determine its current snapshot: {}",
                     node,
                     e.getMessage());
             return 0;
         }
     }
 
-    /** Ends the thread; what is being written is given up. Any thread. */
+    /** Stops the thread and abandons the snapshot that is being written. Any thread may call this. */
     public void finish() {
         synchronized (lock) {
             finished = true;
@@ -179,19 +185,19 @@ public final class SnapshotJob implements Job {
         return !onTrial || state.slot() <= vouchedUpTo.getAsLong();
     }
 
-    /** {@return how many buffers of snapshots have been written since the start; any thread} */
+    /** {@return how many snapshot buffers have been written since the start} Any thread may call this. */
     long writes() {
         return writes.get();
     }
 
-    /** {@return whether a state waits to be written, or a snapshot to count} */
+    /** {@return whether a state is waiting to be written, or a snapshot to be promoted} */
     public boolean hasWork() {
         synchronized (lock) {
             return captured != null || settled != null;
         }
     }
 
-    /** Writes the state that waits, if there is one; or settles a snapshot. */
+    /** Promotes the waiting snapshot and writes the waiting state, if there are any. */
     public void writeNext() {
         CapturedState state;
         SnapshotStore.Id id;
@@ -220,8 +226,8 @@ public final class SnapshotJob implements Job {
             mailbox.add(new Settled(id));
         } catch (StorageException e) {
             LOG.warn(
-                    "node {} could not note that its snapshot of slot {} counts from now on; it keeps the log and the"
-                            + " snapshot before: {}",
+                    "node {} could not promote its snapshot of slot {}; it keeps the log and the previous"
+                            + " snapshot: {}",
                     node,
                     id.slot(),
                     e.getMessage());
@@ -236,13 +242,13 @@ public final class SnapshotJob implements Job {
         try (SnapshotStore.Writer writer =
                 isTried ? store.createOnTrial(group, state.slot()) : store.create(group, state.slot())) {
             SnapshotOutput out = new SnapshotOutput(writer, () -> {
-                writes.incrementAndGet(); // the stream checks before each write to the store
+                writes.incrementAndGet(); // The stream calls this before each write to the store.
                 return finished;
             });
             long now = time.currentTimeMillis();
             try {
                 state.writeTo(out, founding, now);
-            } catch (IOException | RuntimeException e) { // of the state machine, or of the store through its hands
+            } catch (IOException | RuntimeException e) { // Thrown by the state machine, or by the store through it.
                 out.throwBug();
                 failed(state, e);
                 return;
@@ -264,7 +270,8 @@ public final class SnapshotJob implements Job {
     private void failed(CapturedState state, Exception why) {
         if (!finished) {
             LOG.warn(
-                    "node {} could not take a snapshot of slot {}{}; it goes on, and keeps its log until one succeeds",
+                    "node {} could not take a snapshot of slot {}{}; it continues, and keeps its log until"
+                            + " a snapshot succeeds",
                     node,
                     state.slot(),
                     why instanceof StorageException ? "" : " (the state machine failed to write it)",

@@ -17,38 +17,44 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * Fetches a snapshot from another member when this node needs slots that nobody has in a journal any more. Members offer theirs in
- * answer to the core's requests for values, which go on meanwhile; one snapshot is fetched at a time, from one member, and from
- * another with the same one if the first does not go on. What came is kept as long as the process lives: a broken connection or a
- * provider that was started again costs nothing. A receiver that is started again begins anew.
+ * Fetches a snapshot from another member when this node needs slots that are no longer in any journal. Members offer
+ * their snapshots in response to the core's catch-up requests, which continue during the transfer. One snapshot is
+ * fetched at a time, from one member. If that member stalls, the transfer resumes from another member that has the same
+ * snapshot. Received bytes are kept while this process runs, so a broken connection or a restarted provider loses no
+ * progress. A restarted receiver starts from scratch.
  *
- * <p>Whatever goes wrong here, a full disk too, costs this attempt; the node goes on, and tries again later.
+ * <p>Any failure here, including a full disk, fails only the current attempt. The node continues and retries later.
  *
  * <p>Owned by the thread of {@link TransferJob}.
  */
 final class SnapshotReceiver {
     private static final Logger LOG = NodeLog.of(SnapshotReceiver.class);
 
-    /** An offer counts only when nothing was executed for so long: else another member has the log. */
+    /**
+     * An offer is accepted only after execution has stalled for this long. Otherwise another member still has the log.
+     */
     static final long STALLED_NANOS = 1_000_000_000;
-    /** A provider that sends nothing for so long is left, if another one has made an offer. */
+    /** A provider that is silent for this long is abandoned, if another member has made an offer. */
     static final long PROVIDER_NANOS_MAX = 10_000_000_000L;
-    /** An offer is worth something for so long. */
+    /** The time after which an offer expires. */
     private static final long OFFER_NANOS_MAX = 30_000_000_000L;
-    /** While a snapshot is being restored its provider hears of it at least so often. */
+    /** The interval between keep-alive messages to the provider while a snapshot is being restored. */
     private static final long KEEP_ALIVE_NANOS = 5_000_000_000L;
 
     private static final long BACK_OFF_NANOS_MIN = 5_000_000_000L;
     private static final long BACK_OFF_NANOS_MAX = 64 * BACK_OFF_NANOS_MIN;
     private static final int AVOIDED_MAX = 64;
 
-    /** What was of no use once is tried again after so long: it may be the only one, and the damage have been on the way. */
+    /**
+     * The delay before an unusable snapshot is tried again. It may be the only snapshot, and it may have been corrupted
+     * in transit.
+     */
     static final long AVOIDED_NANOS = 60_000_000_000L;
 
-    /** What a member has. */
+    /** A snapshot that a member has offered. */
     private record Offered(SnapshotStore.Id id, long heardNanos) {}
 
-    /** A snapshot of a member that turned out to be of no use. */
+    /** A member's snapshot that turned out to be unusable. */
     private record Avoided(int from, SnapshotStore.Id id) {}
 
     private final int self;
@@ -57,27 +63,23 @@ final class SnapshotReceiver {
     private final int partBytesMax;
     private final LongSupplier executedUpTo;
     private final TransferHost host;
-    private final Map<Integer, Offered> offers = new TreeMap<>(); // by member
-    private final Map<Avoided, Long> avoided = new HashMap<>(); // since when
+    private final Map<Integer, Offered> offers = new TreeMap<>(); // Keyed by member.
+    private final Map<Avoided, Long> avoided = new HashMap<>(); // Values are the times of the failures.
 
     private @Nullable Incoming incoming;
-    private boolean installing; // incoming is durable, and the state machine is being set to it
+    private boolean installing; // Whether incoming is durable and the state machine is being restored from it.
     private long keptAliveNanos;
     private long executed;
-    private long executedNanos; // since when it is that
+    private long executedNanos; // The time at which executed last changed.
     private long notBeforeNanos;
     private int failures;
 
     /**
-     * Begins.
-     *
-     * @param self this node
-     * @param group its group
-     * @param store takes what comes
-     * @param partBytesMax the largest part that fits into a frame
-     * @param executedUpTo the last slot that the state machine has executed
-     * @param host the rest of the node
-     * @param nowNanos now
+     * Creates a receiver.
+     * @param self this node's id
+     * @param store stores the received snapshots
+     * @param partBytesMax the largest chunk that fits into a frame
+     * @param executedUpTo supplies the last slot that the state machine has executed
      */
     SnapshotReceiver(
             int self,
@@ -98,15 +100,11 @@ final class SnapshotReceiver {
         this.notBeforeNanos = nowNanos;
     }
 
-    // ---- what others say
+    // ---- incoming messages
 
     /**
-     * A member has a snapshot.
-     *
-     * @param from the member
-     * @param offer which
-     * @param lowestUseful the lowest slot at which a snapshot that is of use here may end
-     * @param nowNanos now
+     * Handles a member's offer of a snapshot.
+     * @param lowestUseful the lowest slot that a snapshot must reach to be useful to this node
      */
     void onOffer(int from, Edge.SnapshotOffer offer, long lowestUseful, long nowNanos) {
         SnapshotStore.Id id = TransferJob.id(group, offer.id());
@@ -127,7 +125,7 @@ final class SnapshotReceiver {
         offers.remove(from);
         if (now != null && !installing && now.from() == from && now.id().equals(TransferJob.id(group, gone.id()))) {
             if (!change(now, nowNanos)) {
-                abandon(now, "node " + from + " does not have it any more");
+                abandon(now, "node " + from + " no longer has it");
             }
         }
     }
@@ -152,9 +150,9 @@ final class SnapshotReceiver {
         }
     }
 
-    // ---- from the begin to the end
+    // ---- transfer lifecycle
 
-    /** Begins with the offer that goes furthest, if there is one. */
+    /** Starts to fetch the offered snapshot with the highest slot, and returns whether there was one. */
     private boolean beginBest(long nowNanos) {
         int from = 0;
         SnapshotStore.Id best = null;
@@ -185,7 +183,7 @@ final class SnapshotReceiver {
     private void begin(int from, SnapshotStore.Id id, long nowNanos) {
         SnapshotStore.Writer writer;
         try {
-            writer = store.createOnTrial(group, id.slot()); // until the state machine is set to it
+            writer = store.createOnTrial(group, id.slot()); // It is unverified until it has been restored.
         } catch (StorageException e) {
             retreat(id.slot(), e, nowNanos);
             return;
@@ -201,14 +199,17 @@ final class SnapshotReceiver {
                 from);
         SnapshotTransfer view = begun.view(self);
         host.tell(listener -> listener.snapshotTransferStarted(view));
-        if (begun.isWhole()) { // it is empty
+        if (begun.isWhole()) { // The snapshot is empty.
             complete(begun, nowNanos);
         } else {
             begun.ask(nowNanos);
         }
     }
 
-    /** Takes another provider; one with the same snapshot goes on where this one stopped. False if there is none. */
+    /**
+     * Switches to another provider, and returns false if there is none. A provider with the same snapshot resumes at
+     * the current position.
+     */
     private boolean change(Incoming now, long nowNanos) {
         for (Map.Entry<Integer, Offered> offer : offers.entrySet()) {
             int other = offer.getKey();
@@ -216,7 +217,7 @@ final class SnapshotReceiver {
                     && offer.getValue().id().equals(now.id())
                     && isWorth(other, offer.getValue(), nowNanos)) {
                 LOG.info(
-                        "node {} goes on with the snapshot of slot {} from node {}",
+                        "node {} resumes fetching the snapshot of slot {} from node {}",
                         self,
                         now.id().slot(),
                         other);
@@ -226,7 +227,7 @@ final class SnapshotReceiver {
         }
         Offered silent = offers.remove(now.from());
         if (offers.entrySet().stream().anyMatch(offer -> isWorth(offer.getKey(), offer.getValue(), nowNanos))) {
-            abandon(now, "node " + now.from() + " does not send it");
+            abandon(now, "node " + now.from() + " is not sending it");
             return beginBest(nowNanos);
         }
         if (silent != null) {
@@ -238,8 +239,8 @@ final class SnapshotReceiver {
     private void complete(Incoming now, long nowNanos) {
         if (!now.isRight()) {
             LOG.warn(
-                    "node {} drops the snapshot of slot {} from node {}: its checksum is wrong, so it was damaged on that node or on the"
-                            + " way. It looks for another",
+                    "node {} drops the snapshot of slot {} from node {}: its checksum is wrong, so it was"
+                            + " corrupted on that node or in transit. It looks for another snapshot",
                     self,
                     now.id().slot(),
                     now.from());
@@ -265,7 +266,7 @@ final class SnapshotReceiver {
         HostedSnapshots.whenDurableIn(store, () -> host.install(now.id()));
     }
 
-    /** The state machine is at this slot or beyond. */
+    /** Records that the state machine has reached at least this slot. */
     void installed(long slot) {
         Incoming now = incoming;
         if (now != null && installing && slot >= now.id().slot()) {
@@ -276,14 +277,14 @@ final class SnapshotReceiver {
         }
     }
 
-    /** A snapshot was not restored. */
+    /** Records that a snapshot was not restored. */
     void notInstalled(SnapshotStore.Id id, long nowNanos) {
         Incoming now = incoming;
         if (now != null && installing && now.id().equals(id)) {
             incoming = null;
             installing = false;
             noticeExecuted(nowNanos);
-            if (executed < id.slot()) { // not for being late
+            if (executed < id.slot()) { // Otherwise the snapshot merely arrived too late.
                 avoid(now, nowNanos);
                 backOff(nowNanos);
             }
@@ -315,7 +316,7 @@ final class SnapshotReceiver {
     private void ended(Incoming now, boolean whole) {
         SnapshotTransfer view = now.view(self);
         if (whole) {
-            LOG.info("node {} has the snapshot of slot {} from node {}", self, view.slot(), view.from());
+            LOG.info("node {} has received the snapshot of slot {} from node {}", self, view.slot(), view.from());
         }
         host.tell(listener -> listener.snapshotTransferEnded(view, whole));
     }
@@ -328,7 +329,7 @@ final class SnapshotReceiver {
     private void retreat(long slot, StorageException why, long nowNanos) {
         backOff(nowNanos);
         LOG.warn(
-                "node {} could not keep a snapshot of slot {}; it goes on, and tries again in {} s: {}",
+                "node {} could not store a snapshot of slot {}; it continues, and retries in {} s: {}",
                 self,
                 slot,
                 (notBeforeNanos - nowNanos) / 1_000_000_000,
@@ -340,9 +341,9 @@ final class SnapshotReceiver {
         failures++;
     }
 
-    // ---- time
+    // ---- timers
 
-    /** Asks again, looks for another provider, or stops, if it is time. */
+    /** Repeats requests, switches to another provider or abandons the transfer, whichever is due. */
     void step(long nowNanos) {
         noticeExecuted(nowNanos);
         Incoming now = incoming;
@@ -355,7 +356,7 @@ final class SnapshotReceiver {
                 now.keepAlive();
             }
         } else if (executed >= now.id().slot()) {
-            abandon(now, "it is not needed any more");
+            abandon(now, "it is no longer needed");
         } else if (nowNanos - now.progressNanos() < PROVIDER_NANOS_MAX || !change(now, nowNanos)) {
             now.onTime(nowNanos);
         }
@@ -369,7 +370,7 @@ final class SnapshotReceiver {
         }
     }
 
-    /** {@return when {@link #step} has something to do; {@link Long#MAX_VALUE} if never} */
+    /** {@return when {@link #step} is next due; {@link Long#MAX_VALUE} if never} */
     long dueNanos() {
         Incoming now = incoming;
         if (now == null) {
@@ -378,7 +379,7 @@ final class SnapshotReceiver {
         return installing ? keptAliveNanos + KEEP_ALIVE_NANOS : now.retryDueNanos();
     }
 
-    /** {@return what is on its way} */
+    /** {@return the transfer in progress, if any} */
     List<SnapshotTransfer> view() {
         List<SnapshotTransfer> views = new ArrayList<>();
         if (incoming != null) {
@@ -387,7 +388,7 @@ final class SnapshotReceiver {
         return views;
     }
 
-    /** Forgets what is not durable. */
+    /** Discards a snapshot that is not durable yet. */
     void close() {
         if (incoming != null && !installing) {
             incoming.close();

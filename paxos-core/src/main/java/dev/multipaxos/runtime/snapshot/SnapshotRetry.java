@@ -8,15 +8,16 @@ import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 
 /**
- * Tries again to read a snapshot of this node's own that could not be read: what is in it may be nowhere else. As soon as it can be
- * read, and goes beyond what the state machine has executed, that is set to it, as to a member's. It ends when there is none left.
+ * Retries reading a local snapshot that was unreadable, because its state may exist nowhere else. If the snapshot
+ * becomes readable and is ahead of the state machine, it is restored like a snapshot from another member. The retries
+ * end when no unreadable snapshot is left.
  *
  * <p>Owned by the thread of {@link TransferJob}.
  */
 final class SnapshotRetry {
     private static final Logger LOG = NodeLog.of(SnapshotRetry.class);
 
-    /** The pause before the first attempt; it doubles with each that fails. */
+    /** The delay before the first attempt. It doubles with each failure. */
     static final long PAUSE_NANOS_MIN = 1_000_000_000L;
 
     private static final long PAUSE_NANOS_MAX = 64 * PAUSE_NANOS_MIN;
@@ -28,17 +29,12 @@ final class SnapshotRetry {
     private final TransferHost host;
     private long dueNanos;
     private int failures;
-    private long offered; // the slot of the last that could be read again: until it is executed, it may fail once more
+    private long offered; // The slot of the last snapshot that became readable. It may fail again until it is restored.
 
     /**
-     * Begins: the start may have found one.
-     *
-     * @param self this node
-     * @param group its group
-     * @param store its snapshots
-     * @param executedUpTo the last slot that the state machine has executed
-     * @param host the rest of the node
-     * @param nowNanos now
+     * Creates an instance and schedules a first attempt, because startup may have found an unreadable snapshot.
+     * @param self this node's id
+     * @param executedUpTo supplies the last slot that the state machine has executed
      */
     SnapshotRetry(
             int self, int group, SnapshotStore store, LongSupplier executedUpTo, TransferHost host, long nowNanos) {
@@ -50,14 +46,14 @@ final class SnapshotRetry {
         this.dueNanos = nowNanos + PAUSE_NANOS_MIN;
     }
 
-    /** Reading a snapshot has failed. */
+    /** Schedules a retry after reading a snapshot has failed. */
     void begin(long nowNanos) {
         if (dueNanos == Long.MAX_VALUE) {
             dueNanos = nowNanos + pauseNanos();
         }
     }
 
-    /** Tries again, if it is time. */
+    /** Retries if an attempt is due. */
     void step(long nowNanos) {
         if (nowNanos < dueNanos) {
             return;
@@ -70,12 +66,12 @@ final class SnapshotRetry {
                 return;
             }
             if (id.slot() > executedUpTo.getAsLong()) {
-                LOG.info("node {} can read its snapshot of slot {} again, and goes on behind it", self, id.slot());
-                failures++; // should it fail again, the next attempt comes later
+                LOG.info("node {} can read its snapshot of slot {} again, and resumes from it", self, id.slot());
+                failures++; // If the snapshot fails again, the next attempt is delayed longer.
                 offered = id.slot();
                 host.install(id);
             }
-            dueNanos = nowNanos + pauseNanos(); // a newer one may still wait for that
+            dueNanos = nowNanos + pauseNanos(); // A newer snapshot may still be unreadable.
         } catch (StorageException e) {
             failures++;
             dueNanos = nowNanos + pauseNanos();
@@ -87,7 +83,7 @@ final class SnapshotRetry {
         return Backoff.delay(PAUSE_NANOS_MIN, PAUSE_NANOS_MAX, failures);
     }
 
-    /** {@return when {@link #step} has something to do; {@link Long#MAX_VALUE} if never} */
+    /** {@return when {@link #step} is next due; {@link Long#MAX_VALUE} if never} */
     long dueNanos() {
         return dueNanos;
     }

@@ -40,12 +40,12 @@ final class SnapshotSender {
         private final int to;
         private final SnapshotStore.Id id;
         private final ArrayDeque<Edge.SnapshotRequest> asked = new ArrayDeque<>();
-        private SnapshotStore.@Nullable Reader reader; // null once the snapshot is no longer being read
+        private SnapshotStore.@Nullable Reader reader; // Null once the snapshot is no longer being read.
         private long heardNanos;
         private long pausedUntilNanos;
-        private long holdsUpTo; // the receiver needs the log above this slot
+        private long holdsUpTo; // The receiver needs the log above this slot.
         private long sent;
-        private boolean over; // everything was sent, or the receiver no longer needs the rest
+        private boolean over; // Whether all chunks were sent, or the receiver no longer needs the rest.
 
         Sending(int to, SnapshotStore.Id id, SnapshotStore.Reader reader, long nowNanos) {
             this.to = to;
@@ -74,9 +74,9 @@ final class SnapshotSender {
     private final TransferHost host;
     private final Throttle throttle;
     private final int partBytesMax;
-    private final Map<Integer, Sending> sendings = new TreeMap<>(); // by receiver
+    private final Map<Integer, Sending> sendings = new TreeMap<>(); // Keyed by receiver.
     private int lastServed;
-    private volatile long[] needed = {}; // the lowest slot of the log that each receiver will need
+    private volatile long[] needed = {}; // The lowest slot of the log that each receiver will need.
 
     /**
      * Creates a sender.
@@ -107,7 +107,7 @@ final class SnapshotSender {
     void onMissing(int to, long fromSlot) {
         Sending current = sendings.get(to);
         if (current != null && current.reader != null && current.id.slot() >= fromSlot) {
-            offer(to, current.id); // a newer one would make the receiver start over
+            offer(to, current.id); // A newer snapshot would make the receiver start over.
             return;
         }
         try {
@@ -124,8 +124,8 @@ final class SnapshotSender {
     }
 
     /**
-     * Offers a witness a snapshot that covers this slot. None is taken for the witness, because one will be taken
-     * eventually.
+     * Offers a witness a snapshot that covers this slot. No snapshot is taken just for the witness, because a regular
+     * one will be taken eventually.
      */
     void onWanted(int to, long fromSlot) {
         try {
@@ -222,7 +222,7 @@ final class SnapshotSender {
                 sending.id.bytes(),
                 sending.id.slot(),
                 sending.to,
-                whole ? "" : ", which asks for it no more");
+                whole ? "" : ", which no longer requests it");
         SnapshotTransfer view = sending.view(self);
         host.tell(listener -> listener.snapshotTransferEnded(view, whole));
     }
@@ -270,7 +270,7 @@ final class SnapshotSender {
         SnapshotStore.Reader reader = sending.reader;
         Edge.SnapshotRequest request = sending.asked.element();
         if (reader == null) {
-            sending.asked.clear(); // the receiver is already reading the log
+            sending.asked.clear(); // The receiver is already reading the log.
             return;
         }
         Edge.SnapshotChunk part;
@@ -327,7 +327,8 @@ final class SnapshotSender {
     }
 
     /**
-     * {@return the lowest log slot that a receiver will need; {@link Long#MAX_VALUE} if there is none} Any thread.
+     * {@return the lowest log slot that a receiver will need; {@link Long#MAX_VALUE} if there is none} Any thread may
+     * call this.
      * @param from receivers that need a lower slot are ignored
      */
     public long lowestNeeded(long from) {

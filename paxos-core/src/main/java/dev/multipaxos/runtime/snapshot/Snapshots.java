@@ -16,24 +16,23 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * Decides when a snapshot is taken, one at a time. Owned by the event loop.
+ * Schedules snapshots, one at a time. Owned by the event loop.
  *
- * <p>The way of a snapshot: the apply thread captures, {@link SnapshotJob} writes, and when that is durable the journal lets go of
- * what it stands for ({@link JournalTrim}). Every member takes its own, whoever leads and whoever is away. One is also taken where
- * the disk has lost something ({@link Repair}).
+ * <p>The apply thread captures the state, and {@link SnapshotJob} writes it. Once the snapshot is durable, the journal
+ * that it covers is truncated ({@link JournalTrim}). Every member takes its own snapshots, regardless of which member
+ * leads or is offline. A snapshot is also taken when the disk has lost data ({@link Repair}).
  *
- * <p>Whether the application's {@code restore} reads what its {@code writeTo} writes shows only when it does. So a snapshot is on
- * trial first: the one before it and the log behind that stay until a start has restored it, or until they take too much room
- * ({@link Trial}).
+ * <p>Only an actual restore shows whether the application's {@code restore} can read the output of its {@code writeTo}.
+ * A new snapshot is therefore unverified (on trial) at first. The previous snapshot and the log after it are kept until
+ * a restart has restored the new snapshot, or until they use too much disk space ({@link Trial}).
  */
 public final class Snapshots {
 
     /**
-     * What others may see.
-     *
-     * @param slot the end of the newest snapshot; 0 if there is none
-     * @param writtenMillis when it was written, on the clock of the member that did
-     * @param unreadBytes how much of it the state machine did not want when it was set to it
+     * The snapshot status that other threads can read.
+     * @param slot the slot of the newest snapshot; 0 if there is none
+     * @param writtenMillis when the snapshot was written, on the clock of the member that wrote it
+     * @param unreadBytes how many bytes of the snapshot the state machine left unread when it was restored
      */
     public record View(long slot, long writtenMillis, long unreadBytes) {
         public static final View NONE = new View(0, 0);
@@ -42,7 +41,7 @@ public final class Snapshots {
             this(slot, writtenMillis, 0);
         }
 
-        /** {@return what is seen of a snapshot that the state machine was set to} */
+        /** {@return the status of a snapshot that the state machine was restored from} */
         public static View of(SnapshotRestorer.Restored restored) {
             SnapshotPart.Header header = restored.header();
             return new View(header.slot(), header.writtenMillis(), restored.unreadBytes());
@@ -58,28 +57,27 @@ public final class Snapshots {
     private final Trial trial;
     private final Consumer<Consumer<NodeListener>> tell;
 
-    private final List<SnapshotCall> asked = new ArrayList<>(); // for one that begins later than now
-    private final List<SnapshotCall> served = new ArrayList<>(); // for the one that is being taken
-    private boolean taking; // one is being taken, or settled
-    private boolean isPartial; // the state machine has left a part of its snapshot unread, and may lack something
-    private boolean wanted; // a member is to be sent the one that is being taken
-    private boolean roomDue; // a snapshot is to be taken to make room
-    private boolean borrowing; // this node keeps the log only, and one of a member is to stand for it
-    private long begunPosition; // of the journal, when the last attempt began
+    private final List<SnapshotCall> asked = new ArrayList<>(); // Calls that wait for the next snapshot to begin.
+    private final List<SnapshotCall> served = new ArrayList<>(); // Calls that wait for the snapshot in progress.
+    private boolean taking; // Whether a snapshot is being taken or promoted.
+    private boolean isPartial; // Whether the state machine left a part of its snapshot unread, and may lack state.
+    private boolean wanted; // Whether a member needs the snapshot in progress.
+    private boolean roomDue; // Whether a snapshot is due to free disk space.
+    private boolean borrowing; // Whether this node is a witness that waits for a member's snapshot to cover its log.
+    private long begunPosition; // The journal position when the last attempt began.
     private volatile View view;
     private Supplier<EncryptionStatus> encryption = () -> EncryptionStatus.NONE;
 
     /**
-     * Begins.
-     *
-     * @param self this node
-     * @param retention when
-     * @param past what the node began with
-     * @param apply captures
-     * @param job writes
-     * @param journal says how long the journal is
-     * @param trim lets go of what a snapshot stands for
-     * @param tell tells the listener
+     * Creates the scheduler.
+     * @param self this node's id
+     * @param retention determines when snapshots are taken
+     * @param past the state found at startup
+     * @param apply captures the state
+     * @param job writes the snapshots
+     * @param journal provides the journal position
+     * @param trim truncates the journal that a snapshot covers
+     * @param tell notifies the listener
      */
     public Snapshots(
             int self,
@@ -109,12 +107,12 @@ public final class Snapshots {
         this.trial = new Trial(self, retention, mayFallBack, proved, job.hasFailed(), begunPosition);
     }
 
-    /** Sets where it finds out whether files under old keys remain. It is called before the loop runs. */
+    /** Sets the source that reports whether files under old keys remain. It is called before the loop runs. */
     public void watchKeys(Supplier<EncryptionStatus> status) {
         encryption = status;
     }
 
-    /** Looks whether it is time. Once in a few ticks. */
+    /** Starts a snapshot if one is due. Called every few ticks. */
     public void sweep() {
         trim.sweep();
         trial.endIfLong(journal.position());
@@ -130,7 +128,9 @@ public final class Snapshots {
         }
     }
 
-    /** Once the trial is over, the snapshot counts that was on it; if that fails, another takes its place. */
+    /**
+     * Promotes the unverified snapshot once the verification period has ended. If that fails, a new snapshot is taken.
+     */
     private void settle() {
         SnapshotStore.Id id = taking ? null : trial.takeOver();
         if (id != null) {
@@ -145,7 +145,10 @@ public final class Snapshots {
         succeeded();
     }
 
-    /** The application wants one of all that is executed now, and so not the one that is being taken. */
+    /**
+     * Handles the application's request for a snapshot. It must cover all commands executed so far, so the snapshot in
+     * progress does not satisfy it.
+     */
     public void ask(SnapshotCall call) {
         if (apply.isWitness() && call.finishesKeyRotation()) {
             retireOldKeysAsWitness(call);
@@ -155,7 +158,8 @@ public final class Snapshots {
             call.fail(
                     apply.executedUpTo(),
                     new IllegalStateException(
-                            "this node is a witness, which keeps the snapshots of other members:" + " take one there"));
+                            "this node is a witness, which only keeps the snapshots of other members: take"
+                                    + " the snapshot on one of them"));
             return;
         }
         if (repair.isRebuilding()) {
@@ -177,9 +181,8 @@ public final class Snapshots {
     }
 
     /**
-     * Lets the snapshot that follows replace all of the journal that is in clear text or under an old key. That gives
-     * up the log as a fallback, so an ordinary snapshot does it only after {@code restore} has worked once.
-     *
+     * Lets the next snapshot replace all of the journal that is unencrypted or under an old key. That gives up the log
+     * as a fallback, so an ordinary snapshot does it only after {@code restore} has worked once.
      * @param evenIfUnproved whether to do it although no snapshot has been restored yet
      * @return false if such a part of the journal has to stay
      */
@@ -196,7 +199,7 @@ public final class Snapshots {
         return !trial.isOn();
     }
 
-    /** A witness takes no snapshots. It trims up to the one that it keeps, and asks the leader for a newer one. */
+    /** A witness takes no snapshots. It trims up to the snapshot that it keeps, and asks the leader for a newer one. */
     private void retireOldKeysAsWitness(SnapshotCall call) {
         trim.roll();
         trim.trim();
@@ -204,20 +207,19 @@ public final class Snapshots {
         call.succeed(view.slot());
     }
 
-    /** {@return a counter that grows while a snapshot is being written; any thread} */
+    /** {@return a counter that grows while a snapshot is being written} Any thread may call this. */
     public long writes() {
         return job.writes();
     }
 
-    /** {@return whether the state machine has not got back yet what the disk had lost of the log; any thread} */
+    /** {@return whether the state machine has yet to execute slots that the disk has lost} Any thread may call this. */
     public boolean isRebuilding() {
         return repair.isRebuilding();
     }
 
     /**
-     * A member needs a snapshot, and there is none that goes far enough, or none that can be read.
-     *
-     * @param again whether one is to be taken even if nothing was executed since the last
+     * Starts a snapshot because a member needs one, and no readable snapshot is recent enough.
+     * @param again whether to take a snapshot even if no command was executed since the last one
      */
     void want(boolean again) {
         if (!taking && !repair.isRebuilding()) {
@@ -230,14 +232,14 @@ public final class Snapshots {
         }
     }
 
-    /** The journal has lost something below a position. */
+    /** Handles corruption of the journal below a position. */
     public void onJournalDamaged(long upTo) {
         if (repair.onJournalDamaged(upTo)) {
             trial.end();
         }
     }
 
-    /** A snapshot of this slot is lost. */
+    /** Handles the loss of the snapshot of this slot. */
     public void onSnapshotDamaged(long slot) {
         if (repair.onSnapshotDamaged(slot)) {
             trial.end();
@@ -245,8 +247,8 @@ public final class Snapshots {
     }
 
     /**
-     * The disk has little room, or has it again. A full one takes no values, so its journal does not grow, and nothing else would
-     * make the node let go of the past.
+     * Handles a change in whether disk space is low. A full disk accepts no values, so its journal does not grow, and
+     * no other trigger would make the node truncate it.
      */
     public void onRoom(boolean tight) {
         trim.onRoom(tight);
@@ -256,7 +258,7 @@ public final class Snapshots {
         }
     }
 
-    /** {@return the slot that a member's snapshot has to reach, for which this node waits; 0 if it does not} */
+    /** {@return the slot that the snapshot which this node awaits from a member must reach; 0 if it awaits none} */
     public long missing() {
         return borrowing ? view.slot() + 1 : 0;
     }
@@ -270,14 +272,14 @@ public final class Snapshots {
         begunPosition = journal.position();
         served.addAll(asked);
         asked.clear();
-        if (isPartial && trial.isOn()) { // the log has everything, and this state may not
+        if (isPartial && trial.isOn()) { // The log is complete, but this state may not be.
             served.forEach(call -> call.succeed(apply.shownUpTo()));
             succeeded();
             return;
         }
         job.putOnTrial(trial.isOn());
         if (served.isEmpty() && !wanted && apply.isDurable()) {
-            apply.askStored(); // which stands for the log as a snapshot does
+            apply.askStored(); // The store covers the log as a snapshot does.
             return;
         }
         apply.capture(job::write, repair.isRunning() ? -1 : view.slot());
@@ -299,7 +301,7 @@ public final class Snapshots {
 
     void onTaken(SnapshotJob.Taken taken) {
         SnapshotStore.Id id = taken.id();
-        if (id.slot() >= view.slot()) { // one that came from a member meanwhile may be newer
+        if (id.slot() >= view.slot()) { // A snapshot that was received from a member in the meantime may be newer.
             view = new View(id.slot(), taken.writtenMillis());
         }
         trim.taken(id.bytes());
@@ -313,14 +315,14 @@ public final class Snapshots {
         succeeded();
     }
 
-    /** Nothing was executed since the last one. */
+    /** Handles an attempt that was skipped because no command was executed since the last snapshot. */
     public void onUnchanged(long slot) {
-        trim.trim(); // promises and marks have filled the journal
+        trim.trim(); // Promises and marks have filled the journal.
         served.forEach(call -> call.succeed(slot));
         succeeded();
     }
 
-    /** The state machine's own store stands for the slots up to this one. */
+    /** Records that the state machine's own store covers the slots up to this one. */
     public void onStored(long slot) {
         trial.stored(begunPosition);
         trim.stored(slot, begunPosition);
@@ -328,8 +330,8 @@ public final class Snapshots {
     }
 
     /**
-     * The next attempt is made when the journal has grown again as much as for the first, or when somebody asks; a repair is tried
-     * again by itself.
+     * Handles a failed attempt. The next attempt is made when the journal has grown by another snapshot interval, or on
+     * request. A repair is retried automatically.
      */
     public void onFailed(long slot, Throwable why) {
         repair.failed();
@@ -337,7 +339,7 @@ public final class Snapshots {
         end();
     }
 
-    /** A snapshot was restored here: a member's, or one of this node's own that could not be read when it began. */
+    /** Handles the restore of a snapshot from a member, or of a local snapshot that was unreadable at startup. */
     public void onInstalled(View installed) {
         if (installed.slot() > view.slot()) {
             view = installed;
@@ -351,7 +353,7 @@ public final class Snapshots {
         tell.accept(listener -> listener.snapshotInstalled(installed.slot()));
     }
 
-    /** A member's snapshot is kept, and stands for what it has of the log. */
+    /** Records that this witness has stored a member's snapshot, which covers the log up to its slot. */
     public void onKept(View kept) {
         borrowing = false;
         view = kept;
@@ -362,8 +364,8 @@ public final class Snapshots {
     }
 
     /**
-     * A journal that is shared with other groups has grown. Begins a snapshot, unless one is being taken or none can
-     * be.
+     * Starts a snapshot because the journal that is shared with other groups has grown. Has no effect if a snapshot is
+     * in progress or the node is rebuilding.
      */
     public void onDue() {
         if (!taking && !repair.isRebuilding()) {
@@ -371,17 +373,17 @@ public final class Snapshots {
         }
     }
 
-    /** {@return whether one is being taken} */
+    /** {@return whether a snapshot is in progress} */
     public boolean isTaking() {
         return taking;
     }
 
-    /** {@return whether a later {@link #sweep} may begin one in the place of what the disk has lost} */
+    /** {@return whether a later {@link #sweep} may start a snapshot to replace data that the disk has lost} */
     public boolean isRepairDue() {
         return repair.isDue();
     }
 
-    /** Fails who waits: the node stops. */
+    /** Fails all waiting calls because the node is stopping. */
     public void failAll(Ending ending) {
         served.forEach(call -> call.fail(ending.exception(false)));
         asked.forEach(call -> call.fail(ending.exception(false)));
@@ -389,7 +391,7 @@ public final class Snapshots {
         asked.clear();
     }
 
-    /** {@return what others may see; any thread} */
+    /** {@return the snapshot status} Any thread may call this. */
     public View view() {
         return view;
     }

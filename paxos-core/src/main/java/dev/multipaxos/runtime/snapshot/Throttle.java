@@ -12,7 +12,7 @@ public final class Throttle {
     private static final double NANOS_PER_SECOND = 1_000_000_000;
 
     private final double bytesPerSecond;
-    private double room; // bytes; may be negative
+    private double room; // In bytes; may be negative.
     private long filledNanos;
 
     /** Creates a throttle with a full bucket. */

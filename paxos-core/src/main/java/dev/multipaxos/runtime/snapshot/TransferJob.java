@@ -178,7 +178,7 @@ public final class TransferJob implements Job, LogReader.Transfers {
 
     @Override
     public void onMissing(int to, long fromSlot) {
-        if (to != identity.node()) { // this node checks its own disk first
+        if (to != identity.node()) { // This node checks its own disk first.
             offer(now -> sender.onMissing(to, fromSlot));
         }
     }
@@ -227,14 +227,14 @@ public final class TransferJob implements Job, LogReader.Transfers {
         }
     }
 
-    /** {@return whether tasks are queued; any thread} */
+    /** {@return whether tasks are queued} Any thread may call this. */
     public boolean hasTasks() {
         synchronized (queue) {
             return !queue.isEmpty();
         }
     }
 
-    /** Stops the thread after its current work. Any thread. */
+    /** Stops the thread after its current work. Any thread may call this. */
     public void finish() {
         synchronized (queue) {
             finished = true;
@@ -244,14 +244,15 @@ public final class TransferJob implements Job, LogReader.Transfers {
     }
 
     /**
-     * {@return the lowest log slot that a receiver will need; {@link Long#MAX_VALUE} if there is none} Any thread.
+     * {@return the lowest log slot that a receiver will need; {@link Long#MAX_VALUE} if there is none} Any thread may
+     * call this.
      * @param from receivers that need a lower slot are ignored
      */
     public long lowestNeeded(long from) {
         return sender.lowestNeeded(from);
     }
 
-    /** {@return the transfers in progress; any thread} */
+    /** {@return the transfers in progress} Any thread may call this. */
     public List<SnapshotTransfer> view() {
         return view;
     }

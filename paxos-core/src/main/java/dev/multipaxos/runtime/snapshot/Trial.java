@@ -7,10 +7,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Whether new snapshots are on trial: then the newest one that counts, and the log behind it, stay beside them, and are what the next start
- * falls back on if {@code restore} cannot read the newer one. That a start has restored a whole snapshot says much for the program: then the
- * trial lasts no longer than the log would have stayed anyway. Once it is over, it is for the rest of this life: what follows is as good or
- * as bad as the snapshot that counts by then. Owned by the event loop.
+ * Tracks the verification period, during which new snapshots are unverified (on trial). In this period the latest
+ * promoted snapshot and the log after it are kept too, so that the next start can fall back on them if {@code restore}
+ * cannot read the newer snapshot. If a start has restored a complete snapshot, the application's code is probably
+ * correct, and the period lasts only as long as the log would have been retained anyway. Once the period ends, it does
+ * not resume in this run, because later snapshots are as reliable as the one that was promoted. Owned by the event
+ * loop.
  */
 final class Trial {
     private static final Logger LOG = LoggerFactory.getLogger(Trial.class);
@@ -18,21 +20,21 @@ final class Trial {
     private final int self;
     private final Retention retention;
     private boolean isOn;
-    private boolean failed; // an earlier start could not restore a snapshot, and none has restored one since
-    private boolean complained; // of that
-    private boolean proved; // the state machine was set to a snapshot, and has wanted all of it
-    private long begunPosition; // of the journal: what lies behind is needed if the snapshot on trial fails
-    private SnapshotStore.@Nullable Id snapshot; // the newest on trial
+    // Whether an earlier start failed to restore a snapshot, and no restore has succeeded since.
+    private boolean failed;
+    private boolean complained; // Whether the warning about that failure was logged.
+    private boolean proved; // Whether the state machine was restored from a snapshot and read all of it.
+    private long begunPosition; // The journal after this position is needed if the unverified snapshot fails.
+    private SnapshotStore.@Nullable Id snapshot; // The newest unverified snapshot.
 
     /**
-     * Begins.
-     *
-     * @param self this node
-     * @param retention how much of the log may stay
-     * @param isOn false if there is nothing to fall back on
-     * @param proved whether a snapshot was restored, and none was dismissed since
-     * @param failed whether {@code restore} failed over one, and none was restored since
-     * @param position of the journal, behind which lies what is needed if a snapshot on trial fails
+     * Creates an instance.
+     * @param self this node's id
+     * @param retention limits how much of the log is retained
+     * @param isOn false if there is no state to fall back on
+     * @param proved whether a snapshot was restored, and none was discarded since
+     * @param failed whether {@code restore} failed on a snapshot, and none was restored since
+     * @param position the position after which the journal is needed if an unverified snapshot fails
      */
     Trial(int self, Retention retention, boolean isOn, boolean proved, boolean failed, long position) {
         this.self = self;
@@ -47,12 +49,12 @@ final class Trial {
         return isOn;
     }
 
-    /** A snapshot is on trial. */
+    /** Records a new unverified snapshot. */
     void begin(SnapshotStore.Id id) {
         snapshot = id;
     }
 
-    /** {@return the snapshot that was on trial and is to count now, once; null if there is none} */
+    /** {@return the unverified snapshot that must now be promoted; null if there is none} It is returned only once. */
     SnapshotStore.@Nullable Id takeOver() {
         SnapshotStore.Id over = isOn ? null : snapshot;
         snapshot = over == null ? snapshot : null;
@@ -60,9 +62,8 @@ final class Trial {
     }
 
     /**
-     * The state machine was set to a member's snapshot, which counts.
-     *
-     * @param whole whether it wanted all of it
+     * Records that the state machine was restored from a member's snapshot, which needs no further verification.
+     * @param whole whether the state machine read all of the snapshot
      * @param position the end of the journal
      */
     void restored(boolean whole, long position) {
@@ -72,50 +73,56 @@ final class Trial {
         begunPosition = position;
     }
 
-    /** The state machine's own store stands for the log up to this position: so much less has gathered. */
+    /**
+     * Records that the state machine's own store covers the journal up to this position, so that part is not needed.
+     */
     void stored(long position) {
         begunPosition = position;
     }
 
-    /** The log alone does not have everything, or a member needs a snapshot in its place. */
+    /** Ends the period because the log alone is incomplete, or because a member needs a snapshot instead of the log. */
     void end() {
         isOn = false;
     }
 
-    /** The disk has little room. */
+    /** Ends the period because disk space is low. */
     void endForRoom() {
-        end("the disk has little room");
+        end("disk space is low");
     }
 
-    /** {@return whether {@code restore} has read a whole snapshot since this node started} */
+    /** {@return whether {@code restore} has read a complete snapshot since this node started} */
     boolean isProved() {
         return proved;
     }
 
-    /** Ends the trial, unless {@code restore} is known to fail, so that the log under old keys can be deleted. */
+    /** Ends the period, unless {@code restore} is known to fail, so that the log under old keys can be deleted. */
     void endForKeyRotation() {
         end("a key rotation is being finished");
     }
 
-    /** Ends if too much of the journal lies behind the snapshot that counts. */
+    /** Ends the period if too much journal has accumulated after the latest promoted snapshot. */
     void endIfLong(long position) {
         long usual = retention.snapshotEveryBytes() + retention.keepBytes();
         long most = proved ? usual : usual + retention.unprovedBytes();
         if (position - begunPosition > most) {
-            end("more than " + most + " bytes of it have gathered (Retention.unprovedBytes is "
+            end("more than " + most + " bytes of log have accumulated (Retention.unprovedBytes is "
                     + retention.unprovedBytes() + ")");
         }
     }
 
-    /** Where it is known that {@code restore} fails nothing but a proof ends the trial: a full disk takes no commands, but loses none. */
+    /**
+     * If {@code restore} is known to fail, the period continues until a restore succeeds. The disk may fill up and
+     * reject commands, but no commands are lost.
+     */
     private void end(String why) {
         if (isOn && failed) {
             if (!complained) {
                 complained = true;
                 LOG.warn(
-                        "node {} keeps its whole log though {}: `restore` failed at an earlier start, and has not succeeded since. If you"
-                                + " have not done so yet, correct `writeTo` or `restore`. Then start the node again: as soon as it has restored a"
-                                + " snapshot it deletes the log that the snapshot stands for",
+                        "node {} keeps its whole log although {}: `restore` failed at an earlier start, and"
+                                + " has not succeeded since. If you have not done so yet, correct `writeTo` or"
+                                + " `restore`. Then restart the node: as soon as it has restored a snapshot, it"
+                                + " deletes the log that the snapshot covers",
                         self,
                         why);
             }
@@ -123,9 +130,10 @@ final class Trial {
         }
         if (isOn && !proved) {
             LOG.warn(
-                    "node {} deletes the log that its snapshots stand for from now on, though none has been restored yet: {}. If"
-                            + " `restore` cannot read what `writeTo` writes, that part of the state is lost. To find out, restart one member"
-                            + " while the others run: if it starts, `restore` works",
+                    "node {} now deletes the log that its snapshots cover, although no snapshot has been"
+                            + " restored yet: {}. If `restore` cannot read what `writeTo` writes, that part of the"
+                            + " state is lost. To find out, restart one member while the others run: if it starts,"
+                            + " `restore` works",
                     self,
                     why);
         }

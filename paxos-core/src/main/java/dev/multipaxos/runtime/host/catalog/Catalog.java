@@ -26,8 +26,8 @@ public final class Catalog {
     private final Map<Integer, HostEntry> hosts = new ConcurrentSkipListMap<>();
     private final Map<Integer, GroupEntry> groups = new ConcurrentSkipListMap<>();
     private final Map<String, GroupEntry> byName = new ConcurrentHashMap<>();
-    private final Map<Integer, Integer> staying = new HashMap<>(); // placements, by host
-    private final Map<Integer, Integer> leaving = new ConcurrentHashMap<>(); // placements, by host
+    private final Map<Integer, Integer> staying = new HashMap<>(); // The number of placements, by host.
+    private final Map<Integer, Integer> leaving = new ConcurrentHashMap<>(); // The number of placements, by host.
     private final Queue<Integer> changed = new ConcurrentLinkedQueue<>();
     private int lastNumber;
 
@@ -91,7 +91,7 @@ public final class Catalog {
     }
 
     void put(GroupEntry group) {
-        count(group, 1); // first, so that a reader never sees zero for a host that has groups
+        count(group, 1); // Count first, so that a reader never sees zero for a host that has groups.
         GroupEntry before = groups.put(group.id(), group);
         byName.put(group.name(), group);
         if (before != null) {
@@ -101,7 +101,7 @@ public final class Catalog {
     }
 
     void remove(int id) {
-        GroupEntry before = Objects.requireNonNull(groups.remove(id), "it was looked up");
+        GroupEntry before = Objects.requireNonNull(groups.remove(id), "the caller has looked up the group");
         byName.remove(before.name(), before);
         count(before, -1);
         changed.add(id);

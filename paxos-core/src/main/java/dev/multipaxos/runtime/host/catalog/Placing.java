@@ -14,7 +14,7 @@ final class Placing {
 
     private final Catalog catalog;
     private final List<Integer> heard;
-    private final Map<Integer, Integer> groups; // by host, including the moves planned by this command
+    private final Map<Integer, Integer> groups; // Groups per host, including the moves planned by this command.
 
     Placing(Catalog catalog, List<Integer> heard) {
         this.catalog = catalog;

@@ -8,7 +8,7 @@ import dev.multipaxos.spi.SnapshotStore;
 import dev.multipaxos.spi.StorageException;
 import org.jspecify.annotations.Nullable;
 
-/** The storage as the catalog's node has it: its identity, its trims and its snapshots are those of a single node. */
+/** The storage as the catalog's node sees it. Its identity, trims and snapshots work as they do for a single node. */
 record CatalogStorage(SharedJournal journal, DurableStorage storage) implements DurableStorage {
 
     @Override
@@ -38,7 +38,7 @@ record CatalogStorage(SharedJournal journal, DurableStorage storage) implements 
         return journal.read(group, slotFrom, slotTo, maxBytes, visitor);
     }
 
-    /** The host knows whether other groups write. */
+    /** Has no effect, because only the host knows whether the other groups are idle too. */
     @Override
     public void idle() {}
 

@@ -12,17 +12,17 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The snapshots of one group of a host. A small one is a record of the journal, and stays in memory to be appended
- * again. A group whose snapshot was once too large for that has files from then on, under the number of its part.
- * Thread-safe.
+ * The snapshots of one group of a host. A small snapshot is stored as a journal record, and is kept in memory so that
+ * it can be appended again. Once a snapshot of the group is too large for that, the group's snapshots are stored as
+ * files, under the number of its part of the journal. Thread-safe.
  */
 public final class GroupSnapshots implements HostedSnapshots {
 
     private final SharedJournal journal;
     private final GroupStorage part;
-    private volatile @Nullable StateRecord small; // changed under this lock, as is what follows
+    private volatile @Nullable StateRecord small; // This and the following fields are changed under this object's lock.
     private long smallRoomBytes;
-    private volatile long fileBytes; // of the newest file; 0 if there is none
+    private volatile long fileBytes; // The size of the newest file, or 0 if there is none.
     private boolean isGone;
 
     GroupSnapshots(SharedJournal journal, GroupStorage part) {
@@ -39,14 +39,14 @@ public final class GroupSnapshots implements HostedSnapshots {
         return fileBytes;
     }
 
-    /** The start has read one, which is kept whether there is room or not. */
+    /** Keeps a small snapshot that was read at startup, even if it exceeds the memory budget. */
     synchronized void found(StateRecord state) {
         if (!keep(state)) {
             small = state;
         }
     }
 
-    /** {@return whether it, or a later one, is the small snapshot now; if not, the host has no room for it} */
+    /** {@return whether this snapshot or a later one is now kept; false if the host's memory budget is exhausted} */
     private synchronized boolean keep(StateRecord state) {
         StateRecord before = small;
         if (isGone || (before != null && before.slot() > state.slot())) {
@@ -65,13 +65,13 @@ public final class GroupSnapshots implements HostedSnapshots {
         return state == null ? 0 : state.content().length();
     }
 
-    /** Appends the small snapshot, if there is one. Storage thread. {@return about how many bytes that were} */
+    /** Appends the small snapshot, if there is one, and returns its approximate size. Runs on the storage thread. */
     long restate() throws StorageException {
         StateRecord state = small;
         return state == null ? 0 : part.write(RecordCodec.STATE, 0, state.encode(), Bytes.EMPTY);
     }
 
-    /** {@return whether the group is still here} */
+    /** Records a snapshot file, and returns whether the group is still on this host. */
     private synchronized boolean filed(Id id) {
         fileBytes = id.bytes();
         forgetSmall(id.slot());
@@ -87,7 +87,7 @@ public final class GroupSnapshots implements HostedSnapshots {
         }
     }
 
-    /** The storage knows for good that the group has gone. */
+    /** Deletes the snapshots, after the storage has durably recorded that the group has left. */
     void delete() throws StorageException {
         synchronized (this) {
             isGone = true;
@@ -111,7 +111,9 @@ public final class GroupSnapshots implements HostedSnapshots {
         return new Spilling(group, slot, true);
     }
 
-    /** Only what another member has sent comes here. It is about to be restored, and counts at once. */
+    /**
+     * Used only for a snapshot received from another member. It is about to be restored, so it is not verified first.
+     */
     @Override
     public Writer createOnTrial(int group, long slot) {
         return new Spilling(group, slot, false);
@@ -123,7 +125,7 @@ public final class GroupSnapshots implements HostedSnapshots {
         try {
             file = files().latest(part.number());
         } catch (StorageException e) {
-            fileBytes = Math.max(1, fileBytes); // only another file takes the place of one that is damaged
+            fileBytes = Math.max(1, fileBytes); // Only another file can replace a corrupt file.
             if (small == null) {
                 throw e;
             }
@@ -188,7 +190,7 @@ public final class GroupSnapshots implements HostedSnapshots {
         }
     }
 
-    /** Begins in memory, and goes on in a file if it must. */
+    /** Buffers a snapshot in memory, and switches to a file if necessary. */
     private final class Spilling implements Writer {
         private final int group;
         private final long slot;
@@ -238,7 +240,8 @@ public final class GroupSnapshots implements HostedSnapshots {
             Id id = file().commit();
             try (Reader reader = files().open(id)) {
                 prove(reader);
-                // Once its reader is closed, a trial goes that is no newer than the snapshot that counts.
+                // Promote it before the reader is closed. Closing deletes an unverified snapshot that is no newer than
+                // the current one.
                 files().settle(id);
             }
             if (!filed(id)) {

@@ -32,7 +32,7 @@ public final class GroupStorage implements DurableStorage {
 
         /**
          * Asks the node to take a snapshot. The node runs {@code then} after the attempt, once it has reported to its
-         * storage what may be truncated. Any thread.
+         * storage which slots may be truncated. Any thread may call this.
          */
         void takeSnapshot(Runnable then);
 
@@ -51,23 +51,23 @@ public final class GroupStorage implements DurableStorage {
     private final int number;
     private final GroupSnapshots snapshots;
     private final HeldRecords held = new HeldRecords();
-    private volatile @Nullable Owner owner; // null while no node runs
+    private volatile @Nullable Owner owner; // Null while no node runs.
     private volatile @Nullable DamageListener listener;
     private int group;
     private volatile String name = "";
 
-    // guarded by this
-    private Ballot promised = Ballot.ZERO; // not below any vote
+    // The following fields are guarded by this.
+    private Ballot promised = Ballot.ZERO; // At least as high as the ballot of any vote.
     private long chosenUpTo;
     private long installed;
-    private boolean owesInstalled; // installed is not in the journal yet
+    private boolean owesInstalled; // Whether the value of installed has yet to be written to the journal.
     private Bytes refusal = Bytes.EMPTY;
-    private long top; // the highest slot that any record touches
-    private long topAtSweep; // the value of top at the last sweep
-    private long obsoleteUpTo; // a durable snapshot covers the log up to here
-    private long trimmedUpTo; // the truncation point known to the underlying storage
+    private long top; // The highest slot that any record touches.
+    private long topAtSweep; // The value of top at the last sweep.
+    private long obsoleteUpTo; // A durable snapshot covers the log up to this slot.
+    private long trimmedUpTo; // The truncation point that the underlying storage knows.
     private long bytesSinceTrim;
-    private long appendedPosition = -1; // the durable end of the journal at the node's last append
+    private long appendedPosition = -1; // The durable end of the journal at the node's last append.
     private boolean isOpening = true;
     private boolean isGone;
     private boolean isDamaged;
@@ -226,7 +226,7 @@ public final class GroupStorage implements DurableStorage {
             owesInstalled |= isOpening || installed > trimmedUpTo;
         }
         if (isOpening) {
-            return; // during startup, the node only records the slot of its snapshot
+            return; // During startup, the node only records the slot of its snapshot.
         }
         if (owesInstalled) {
             owesInstalled = false;
@@ -240,7 +240,7 @@ public final class GroupStorage implements DurableStorage {
         try {
             return RecordCodec.decode(kind, head);
         } catch (WireException e) {
-            throw new IllegalStateException("it was just encoded", e);
+            throw new IllegalStateException("cannot decode a record that was just encoded", e);
         }
     }
 
@@ -266,7 +266,7 @@ public final class GroupStorage implements DurableStorage {
                 sync();
             }
         } catch (WireException e) {
-            throw new IllegalStateException("it was just encoded", e);
+            throw new IllegalStateException("cannot decode a record that was just encoded", e);
         }
     }
 
@@ -308,8 +308,9 @@ public final class GroupStorage implements DurableStorage {
         if (isDamaged && !hasWarned) {
             hasWarned = true;
             LOG.warn(
-                    "the log of group \"{}\" is damaged in {}, and no snapshot stands for it, so the journal cannot be trimmed."
-                            + " Get the group anew from its other hosts, with move(…) from this host to the same",
+                    "the log of group \"{}\" is corrupt in {}, and no snapshot covers it, so the journal"
+                            + " cannot be trimmed. Rebuild the replica from the group's other hosts, with move(…)"
+                            + " from this host to itself",
                     name,
                     journal.storage());
         }
@@ -401,7 +402,7 @@ public final class GroupStorage implements DurableStorage {
     @Override
     public void close() {
         owner = null;
-        held.letGo(); // the node may have failed before replay
+        held.letGo(); // The node may have failed before replay.
     }
 
     @Override

@@ -12,50 +12,54 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps the journal short. A segment can go only when every group can do without it, so a sweep visits them all: each
- * takes a snapshot if it has executed something, and says again what touches no slot. What a group still needs of the
- * time before the last sweep is appended again, be it that the group has stopped, lacks a quorum, or cannot write a
- * snapshot. Then the storage is trimmed once. On a full disk the sweep pauses until its next step fits.
+ * Compacts the shared journal. A segment can be deleted only when no group needs it, so a sweep visits all groups. Each
+ * group takes a snapshot if it has executed commands, and appends again its state that belongs to no slot. If a group
+ * still needs records from before the last sweep, they are appended again too. This happens when the group has stopped,
+ * lacks a quorum or cannot write a snapshot. Finally, the storage is trimmed once for all groups. On a full disk, the
+ * sweep pauses until its next step fits.
  *
- * <p>Owned by the storage thread, which does a little of it between two forces.
+ * <p>Owned by the storage thread, which runs a small step of the sweep between two fsyncs.
  */
 final class JournalSweep {
 
-    /** The next sweep waits until four times as much is new as the last one has written a second time. */
+    /** The next sweep is delayed by this many bytes of new records for each byte that the last sweep rewrote. */
     private static final int NEW_FOR_EACH_REPEATED = 4;
 
     private static final int ASKED_MAX = 256;
     private static final int STEP_BYTES = 128 << 10;
 
-    /** About the most that a group appends again besides its snapshot and its log. */
+    /** The approximate maximum that a group appends again, apart from its snapshot and its log. */
     private static final int RESTATED_BYTES = 512;
 
-    /** Where room is short or the journal damaged, sweeps are so far apart, and wait no longer for a snapshot. */
+    /**
+     * The interval between sweeps while disk space is low or the journal is corrupt. While space is low, it is also the
+     * maximum wait for a snapshot.
+     */
     private static final long URGENT_NANOS = 10_000_000_000L;
 
     private final SharedJournal journal;
     private final Retention retention;
     private final Runnable begun;
     private final ArrayDeque<GroupStorage> unvisited = new ArrayDeque<>();
-    private final Set<GroupStorage> asked = new LinkedHashSet<>(); // for a snapshot
+    private final Set<GroupStorage> asked = new LinkedHashSet<>(); // The groups that were asked for a snapshot.
     private final ArrayDeque<GroupStorage> ready = new ArrayDeque<>();
     private final List<GroupTrim> trims = new ArrayList<>();
     private @Nullable LogCopy copy;
     private boolean isUnderWay;
-    private boolean isImpatient; // snapshots have not come, so this sweep waits for no more
-    private boolean wasTight; // when the last sweep began
+    private boolean isImpatient; // Snapshots have timed out, so this sweep does not wait for further ones.
+    private boolean wasTight; // Whether disk space was low when the last sweep began.
     private long begunPosition;
-    private long askedPosition; // when a snapshot was last asked for, or came
+    private long askedPosition; // The journal position at the last snapshot request.
     private long askedNanos;
     private long endedPosition;
     private long repeatedBytes;
-    private long urgentBelow; // nothing below this position is kept for its own sake; 0 if the sweep is not urgent
+    // The journal below this position is not retained for lagging members. 0 if the sweep is not urgent.
+    private long urgentBelow;
 
     /**
-     * Begins behind what the start has read.
-     *
-     * @param begun is run when a sweep begins
-     * @param foundBytes how much of the journal the start has found that no snapshot stands for
+     * Creates the sweep after the journal has been replayed.
+     * @param begun runs when a sweep begins
+     * @param foundBytes the number of replayed journal bytes that no snapshot covers
      */
     JournalSweep(SharedJournal journal, Retention retention, Runnable begun, long foundBytes, long nowNanos) {
         this.journal = journal;
@@ -74,7 +78,7 @@ final class JournalSweep {
         return copy == null && ready.isEmpty() && asked.isEmpty() && unvisited.isEmpty();
     }
 
-    /** {@return whether a group waits for its records to be appended again, and the disk has room for the next step} */
+    /** {@return whether a group is waiting for its records to be appended again, and the next step fits on the disk} */
     private boolean mayAppend() {
         GroupStorage next = copy != null ? copy.part() : ready.peek();
         if (next == null) {
@@ -88,7 +92,7 @@ final class JournalSweep {
         return !unvisited.isEmpty() && asked.size() < ASKED_MAX;
     }
 
-    /** {@return how much of the journal stays for members that lag} */
+    /** {@return how many bytes of the journal are retained for lagging members} */
     long keepBytes() {
         return isTight() ? 0 : Math.min(retention.keepBytes(), journal.position() - urgentBelow);
     }
@@ -134,13 +138,13 @@ final class JournalSweep {
     private void beginIfDue(long nowNanos) throws StorageException {
         long urgent = 0;
         if (nowNanos - askedNanos >= URGENT_NANOS) {
-            // A sweep that writes more than has come since the last one only fills the disk.
+            // A sweep that rewrites more than was appended since the last sweep would only fill the disk.
             wasTight &= isTight();
             boolean mayMakeRoom =
                     isTight() && (!wasTight || journal.position() - endedPosition > repeatedBytes + STEP_BYTES);
             urgent = mayMakeRoom ? journal.position() : journal.takeDamage();
         }
-        if (journal.takeRolled()) { // a key rotation is being finished, so nothing older may stay
+        if (journal.takeRolled()) { // A key rotation is finishing, so no older segment may remain.
             journal.sync();
             urgent = journal.position();
         }
@@ -173,7 +177,7 @@ final class JournalSweep {
         }));
     }
 
-    /** A disk that is nearly full has no room for a second copy of a long log. */
+    /** Starts to copy a group's log, if that is needed. A long log is not copied if the disk is nearly full. */
     private void pass(GroupStorage part) throws StorageException {
         long last = part.pass(urgentBelow > 0);
         if (last == 0 || part.logBytes() > journal.space().usableBytes() / 2) {

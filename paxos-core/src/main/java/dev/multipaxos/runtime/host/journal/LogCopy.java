@@ -45,7 +45,7 @@ final class LogCopy implements DurableStorage.RecordVisitor {
     /** Copies the next slots, and returns their approximate size in bytes. */
     long step() throws StorageException {
         if (part.hasUnsyncedSlots()) {
-            journal.sync(); // a later vote that is not durable cannot be read, and the copy would supersede it
+            journal.sync(); // A later vote that is not durable cannot be read, and the copy would supersede it.
         }
         long readTo = journal.read(part.number(), next, lastSlot, GroupStorage.READ_BYTES, this);
         long bytes = 0;

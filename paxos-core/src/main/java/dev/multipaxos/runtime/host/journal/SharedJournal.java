@@ -17,14 +17,14 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One storage for all groups of a host. Whoever asks first has everything forced that was appended, and the others find
- * it done.
+ * The storage that all groups of a host share. The first group that requests a sync makes the appended records of all
+ * groups durable, so the other groups need no further fsync.
  *
- * <p>Written by the host's storage thread; the rest is for any thread.
+ * <p>Only the host's storage thread writes. Any thread may call the other methods.
  */
 public final class SharedJournal {
 
-    /** Something that another thread wants the storage thread to do. */
+    /** A task that another thread submits to the storage thread. */
     interface Chore {
         void run() throws StorageException;
     }
@@ -38,21 +38,20 @@ public final class SharedJournal {
     private final Queue<Chore> chores = new ConcurrentLinkedQueue<>();
     private final Object reading = new Object();
     private final AtomicLong damagedUpTo = new AtomicLong();
-    private final List<Runnable> awaiting = new ArrayList<>(); // the next force
+    private final List<Runnable> awaiting = new ArrayList<>(); // Actions that wait for the next fsync.
     private DurableStorage.@Nullable Identity identity;
     private boolean unsynced;
     private boolean hasRolled;
     private volatile long position;
-    private volatile long appendableBytes = Long.MAX_VALUE; // limited only while the disk is full
+    private volatile long appendableBytes = Long.MAX_VALUE; // Limited only while the disk is full.
     private final AtomicLong queuedSnapshotBytes = new AtomicLong();
 
     /**
-     * Touches nothing yet: the catalog opens the storage.
-     *
-     * @param storage has the journal
-     * @param memoryBytes the host's budget. A start may hold so much of the journal, and small snapshots a quarter of
-     *     it
-     * @param throttle lets through the snapshots that are sent
+     * Creates the shared journal without accessing the storage. The catalog's node opens the storage later.
+     * @param storage the storage that holds the journal
+     * @param memoryBytes the host's memory budget. Replay may buffer this many bytes of the journal, and small
+     *     snapshots may use a quarter of it
+     * @param throttle limits the rate at which snapshots are sent
      * @param wake wakes the storage thread
      */
     public SharedJournal(DurableStorage storage, long memoryBytes, Throttle throttle, Runnable wake) {
@@ -63,7 +62,7 @@ public final class SharedJournal {
         this.smallSnapshots = new Room(Integer.MAX_VALUE, memoryBytes / 4);
     }
 
-    /** {@return the storage of the catalog's node, whose start reads the journal for all groups} */
+    /** {@return the storage of the catalog's node} When that node starts, it replays the journal for all groups. */
     public DurableStorage forCatalog() {
         return new CatalogStorage(this, storage);
     }
@@ -92,7 +91,7 @@ public final class SharedJournal {
         return List.copyOf(parts.keySet());
     }
 
-    /** {@return the part with this number; an empty one if there was none} */
+    /** {@return the part with this number, which is created empty if it does not exist} */
     public GroupStorage part(int number) {
         return parts.computeIfAbsent(number, none -> new GroupStorage(this, number));
     }
@@ -115,14 +114,14 @@ public final class SharedJournal {
     }
 
     DurableStorage.Identity identity() {
-        return Objects.requireNonNull(identity, "the catalog has opened the storage");
+        return Objects.requireNonNull(identity, "the catalog has not opened the storage yet");
     }
 
     Throttle throttle() {
         return throttle;
     }
 
-    /** {@return what small snapshots may take of memory, where they stay to be appended again} */
+    /** {@return the memory budget for small snapshots, which are kept in memory so that they can be appended again} */
     Room smallSnapshots() {
         return smallSnapshots;
     }
@@ -132,12 +131,12 @@ public final class SharedJournal {
         wake.run();
     }
 
-    /** {@return whether optional records of this size fit. A full disk must keep its last space for promises} */
+    /** {@return whether optional records of this size fit} A full disk must keep its last space for promises. */
     boolean hasRoomFor(long bytes) {
         return appendableBytes - queuedSnapshotBytes.get() >= bytes;
     }
 
-    /** Has the storage thread append a small snapshot, whose space counts as taken from now on. */
+    /** Schedules the append of a small snapshot on the storage thread, and reserves its space immediately. */
     void appendLater(long bytes, Chore append) {
         queuedSnapshotBytes.addAndGet(bytes);
         later(() -> {
@@ -155,7 +154,7 @@ public final class SharedJournal {
         damagedUpTo.accumulateAndGet(upTo, Math::max);
     }
 
-    /** {@return the position below which damage was found since this was asked last; 0 if none was} */
+    /** {@return the position below which corruption was found since the last call; 0 if none was found} */
     long takeDamage() {
         return damagedUpTo.getAndSet(0);
     }
@@ -173,7 +172,7 @@ public final class SharedJournal {
         return !chores.isEmpty();
     }
 
-    /** Updates what {@link #hasRoomFor} relies on. */
+    /** Refreshes the free space that {@link #hasRoomFor} uses. */
     void measureRoom() {
         appendableBytes = storage.space().isFull() ? storage.appendableBytes() : Long.MAX_VALUE;
     }
@@ -198,7 +197,7 @@ public final class SharedJournal {
         }
     }
 
-    /** As {@link DurableStorage#rollJournal}. */
+    /** Implements {@link DurableStorage#rollJournal}. */
     long roll() throws StorageException {
         sync();
         long oldKeysEnd = storage.rollJournal();
@@ -214,7 +213,7 @@ public final class SharedJournal {
         return rolled;
     }
 
-    /** Tells those who wait until their snapshots are durable. */
+    /** Syncs the journal and runs the actions that wait for snapshots to become durable. */
     void tellDurable() throws StorageException {
         if (!awaiting.isEmpty()) {
             sync();

@@ -63,7 +63,7 @@ final class SharedReplay implements DurableStorage.RecordVisitor {
         }
     }
 
-    /** The remains of a removed group may lack its promise, so the group must never run again. */
+    /** Returns null for a removed group. Its remaining records may lack its promise, so it must never run again. */
     private @Nullable GroupStorage part(int number) {
         GroupStorage part = journal.parts().get(number);
         if (part != null) {
@@ -91,7 +91,8 @@ final class SharedReplay implements DurableStorage.RecordVisitor {
 
     void finish() throws StorageException {
         for (int number : gone) {
-            journal.storage().snapshots().remove(number); // the previous run may have stopped before deleting them
+            // The previous run may have stopped before deleting the snapshots.
+            journal.storage().snapshots().remove(number);
         }
         if (isDamaged) {
             journal.damaged(journal.position());

@@ -11,12 +11,12 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The work of a host's storage thread: appends what all groups have said, forces it once, and tells each. A failure
- * ends the thread, and so stops the host.
+ * The job of a host's storage thread. It appends the records of all groups, syncs them with one fsync, and notifies
+ * each group. A failure ends the thread, which stops the host.
  */
 public final class StorageJob implements Job {
 
-    /** A group that leaves, and who wants to know when that is durable. */
+    /** A group that is leaving the host, and the action to run when its deletion is durable. */
     private record Leaving(GroupStorage part, Runnable then) {}
 
     private static final long IDLE_MILLIS = 50;
@@ -29,13 +29,12 @@ public final class StorageJob implements Job {
     private final List<JournalJob> taken = new ArrayList<>();
     private final List<Leaving> leaving = new ArrayList<>();
     private boolean isIdle;
-    private volatile long writingSinceNanos; // 0: nothing is written
+    private volatile long writingSinceNanos; // 0 while no write is in progress.
 
     /**
-     * Begins behind the replay.
-     *
-     * @param writers the groups that have something to write; is rung when the journal wakes this thread
-     * @param swept is run when a sweep begins: the catalog has to let go of its past, too
+     * Creates the job after the journal has been replayed.
+     * @param writers the queue of groups that have records to write; the journal also uses it to wake this thread
+     * @param swept runs when a sweep begins, because the catalog must truncate its log too
      */
     public StorageJob(
             SharedJournal journal, Handover<JournalJob> writers, Retention retention, Runnable swept, TimeSource time) {
@@ -48,12 +47,15 @@ public final class StorageJob implements Job {
         this.sweep = new JournalSweep(journal, retention, swept, foundBytes, time.nanoTime());
     }
 
-    /** Deletes all of a group whose node has stopped, and says so when no start can find it any more. Any thread. */
+    /**
+     * Deletes all data of a group whose node has stopped, and runs {@code then} once a restart can no longer find the
+     * group. Any thread may call this.
+     */
     public void delete(int number, Runnable then) {
         journal.later(() -> leaving.add(new Leaving(journal.part(number), then)));
     }
 
-    /** {@return for how long the write lasts that is under way, in nanoseconds; 0 if there is none. Any thread} */
+    /** {@return the duration of the write in progress, in nanoseconds; 0 if there is none} Any thread may call this. */
     public long writingNanos() {
         long since = writingSinceNanos;
         return since == 0 ? 0 : Math.max(0, time.nanoTime() - since);
@@ -80,23 +82,23 @@ public final class StorageJob implements Job {
         return !writers.isEmpty() || journal.hasChores() || sweep.hasWork();
     }
 
-    /** Appends everything that waits; {@link #sync} must follow. */
+    /** Appends all queued records. The caller must call {@link #sync} next. */
     public void write() throws StorageException {
         writingSinceNanos = time.nanoTime() | 1;
         isIdle = false;
-        journal.doChores(); // first: a group has handed over its trim before it says that its snapshot is done
+        journal.doChores(); // These run first, because a group submits its trim before it reports its snapshot as done.
         writers.poll(taken);
         for (JournalJob group : taken) {
             group.write();
         }
     }
 
-    /** Makes what was appended durable, if anybody waits for it, and says so. */
+    /** Makes the appended records durable if a group waits for that, and notifies the groups. */
     public void sync() throws StorageException {
         for (JournalJob group : taken) {
             group.sync();
             if (group.writer().space().level() != journal.space().level()) {
-                group.idle(); // where it looks at the room
+                group.idle(); // This refreshes the group's view of the free space.
             }
         }
         taken.clear();
@@ -127,7 +129,9 @@ public final class StorageJob implements Job {
         leaving.clear();
     }
 
-    /** Makes all durable, and tells the storage that nothing comes; again and again as long as nothing does. */
+    /**
+     * Makes all records durable, and notifies the storage that it is idle. Called repeatedly while there is no work.
+     */
     public void idle() throws StorageException {
         writingSinceNanos = time.nanoTime() | 1;
         journal.sync();
