@@ -16,38 +16,38 @@ import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** One member, until its input ends. */
-@Command(name = "server", description = "Runs one member, until its input ends.", sortOptions = false)
-@SuppressWarnings("NullAway.Init") // picocli fills the fields
+/** Runs one member until standard input is closed. */
+@Command(name = "server", description = "Runs one member until standard input is closed.", sortOptions = false)
+@SuppressWarnings("NullAway.Init") // picocli sets the fields.
 final class BigStateServer implements Callable<Integer> {
     static final int SEGMENT_BYTES = 1 << 20;
 
-    /** Few slots are open, and hardly more stay in memory: who was away is to need the snapshot. */
+    /** A small pipeline window keeps few slots in memory, so that a member that was offline needs a snapshot. */
     private static final int ALPHA = 32;
 
-    @Option(names = "--id", required = true, description = "Which of the members this is.")
+    @Option(names = "--id", required = true, description = "This member's id.")
     private int id;
 
-    @Option(names = "--members", split = ",", paramLabel = "ID=HOST:PORT", description = "All founding members.")
+    @Option(names = "--members", split = ",", paramLabel = "ID=HOST:PORT", description = "All initial members.")
     private String[] members = {};
 
     @Option(
             names = "--join",
             split = ",",
             paramLabel = "HOST:PORT",
-            description = "In place of --members: some members of a cluster that runs.")
+            description = "Instead of --members: one or more members of a running cluster.")
     private String[] join = {};
 
     @Option(
             names = "--address",
             paramLabel = "HOST:PORT",
-            description = "With --join: where the others reach this one.")
+            description = "With --join: the address at which the other members reach this one.")
     private String address = "";
 
     @Option(names = "--data", required = true, paramLabel = "DIR", description = "Where the member keeps its files.")
     private Path data;
 
-    @Option(names = "--state-mib", required = true, paramLabel = "N", description = "How large the state is, in MiB.")
+    @Option(names = "--state-mib", required = true, paramLabel = "N", description = "The size of the state in MiB.")
     private long stateMib;
 
     @Option(
@@ -61,12 +61,12 @@ final class BigStateServer implements Callable<Integer> {
             names = "--transfer-mib-per-second",
             required = true,
             paramLabel = "N",
-            description = "How fast a snapshot is sent.")
+            description = "The rate limit of snapshot transfers, in MiB per second.")
     private long transferMibPerSecond;
 
     @Override
     public Integer call() throws IOException {
-        System.setProperty("kv.log", "INFO"); // read by logback.xml, before anything is logged
+        System.setProperty("kv.log", "INFO"); // logback.xml reads this, so set it before the first log call.
         PaxosNode.Builder<Bytes, Long> builder =
                 PaxosNode.builder(new BigState(stateMib << 20), Codec.bytes(), Codec.int64());
         if (join.length == 0) {
@@ -85,14 +85,14 @@ final class BigStateServer implements Callable<Integer> {
                 .listener(new NodeListener() {
                     @Override
                     public void stopped(Throwable cause) {
-                        System.exit(1); // the reason is in the log
+                        System.exit(1); // The node has already logged the cause.
                     }
                 })
                 .start()) {
             System.out.println(
                     "member " + id + " is ready on port " + node.status().port());
             while (System.in.read() >= 0) {
-                // whatever is said here is not for the server
+                // Discard the input and wait for its end.
             }
         }
         return 0;

@@ -23,14 +23,14 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
 /**
- * Measures how long writes take while nothing else goes on, while both members write a snapshot, and while one of them sends its
- * own to a member that was away.
+ * Measures write latency without snapshot activity, while both online members write a snapshot, and while one of them
+ * sends its snapshot to a member that was offline.
  */
 @Command(
         name = "measure",
         description = "Measures the latency of writes while snapshots are written, and while one is sent.",
         sortOptions = false)
-@SuppressWarnings("NullAway.Init") // picocli fills the fields
+@SuppressWarnings("NullAway.Init") // picocli sets the fields.
 final class SnapshotLatency implements Callable<Integer> {
     private static final int COMMAND_BYTES = 128;
     private static final long CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
@@ -42,33 +42,37 @@ final class SnapshotLatency implements Callable<Integer> {
             names = "--directory",
             required = true,
             paramLabel = "DIR",
-            description = "Where the files go; must be new.")
+            description = "The directory for the files. It must not exist yet.")
     private Path directory;
 
-    @Option(names = "--state-mib", defaultValue = "2048", description = "The state's size (default: ${DEFAULT-VALUE}).")
+    @Option(
+            names = "--state-mib",
+            defaultValue = "2048",
+            description = "The size of the state in MiB (default: ${DEFAULT-VALUE}).")
     private long stateMib;
 
-    @Option(names = "--heap-mib", defaultValue = "256", description = "Memory of a member (default: ${DEFAULT-VALUE}).")
+    @Option(
+            names = "--heap-mib",
+            defaultValue = "256",
+            description = "The heap size of each member in MiB (default: ${DEFAULT-VALUE}).")
     private int heapMib;
 
     @Option(
             names = "--transfer-mib-per-second",
             defaultValue = "64",
-            description = "How fast the snapshot is sent (default: ${DEFAULT-VALUE}).")
+            description = "The rate limit of the snapshot transfer (default: ${DEFAULT-VALUE}).")
     private long transferMibPerSecond;
 
-    @Option(names = "--rate", defaultValue = "500", description = "Writes a second (default: ${DEFAULT-VALUE}).")
+    @Option(names = "--rate", defaultValue = "500", description = "Writes per second (default: ${DEFAULT-VALUE}).")
     private int rate;
 
     @Option(
             names = "--seconds",
             defaultValue = "20",
-            description = "How long with nothing else (default: ${DEFAULT-VALUE}).")
+            description = "How long to measure the baseline without snapshots (default: ${DEFAULT-VALUE}).")
     private int seconds;
 
-    @Option(
-            names = "--replace",
-            description = "The member that was away does not come back: a new one takes its place.")
+    @Option(names = "--replace", description = "Replace the offline member with a new one instead of restarting it.")
     private boolean replace;
 
     @Spec
@@ -85,14 +89,14 @@ final class SnapshotLatency implements Callable<Integer> {
                 cluster.server(BigCluster.AWAY).kill();
                 cluster.outgrowJournals(client);
                 cluster.awaitNoSnapshot();
-                measure(client, () -> false, seconds); // until the virtual machines have compiled what they need
-                report(out, "nothing else", measure(client, () -> false, seconds));
+                measure(client, () -> false, seconds); // Warm up the JIT compilers.
+                report(out, "baseline", measure(client, () -> false, seconds));
 
                 int before = taken(cluster);
                 cluster.growBySnapshot(client);
                 report(
                         out,
-                        "two members write theirs",
+                        "writing two snapshots",
                         measure(client, () -> taken(cluster) == before + 2, Integer.MAX_VALUE));
                 cluster.awaitNoSnapshot();
 
@@ -101,12 +105,9 @@ final class SnapshotLatency implements Callable<Integer> {
                     return 0;
                 }
                 cluster.server(BigCluster.AWAY).start();
-                report(
-                        out,
-                        "the third process starts",
-                        measure(client, () -> says(cluster, FETCHING), Integer.MAX_VALUE));
+                report(out, "starting member 3", measure(client, () -> says(cluster, FETCHING), Integer.MAX_VALUE));
                 long begun = System.nanoTime();
-                report(out, "it fetches a snapshot", measure(client, () -> isInstalled(cluster), Integer.MAX_VALUE));
+                report(out, "fetching a snapshot", measure(client, () -> isInstalled(cluster), Integer.MAX_VALUE));
                 out.printf("%d MiB were sent and installed in %.1f s%n", stateMib, (System.nanoTime() - begun) / 1e9);
             }
         }
@@ -125,7 +126,7 @@ final class SnapshotLatency implements Callable<Integer> {
                 },
                 Integer.MAX_VALUE);
         change.future().join();
-        report(out, "it is replaced", meanwhile);
+        report(out, "replacing member 3", meanwhile);
         out.println("replaced " + replacement);
     }
 
@@ -137,14 +138,14 @@ final class SnapshotLatency implements Callable<Integer> {
         return cluster.server(BigCluster.AWAY).output().contains(words);
     }
 
-    /** How many snapshots the members that are not away have taken. */
+    /** Returns how many snapshots the online members have taken. */
     private static int taken(BigCluster cluster) {
         return cluster.present().stream()
                 .mapToInt(server -> server.output().split(TAKEN, -1).length - 1)
                 .sum();
     }
 
-    /** Proposes at a constant rate, each at its time however the others fare, until the condition holds or the time is over. */
+    /** Proposes at a constant rate, without waiting for responses, until the condition holds or the time is up. */
     private Histogram measure(PaxosClient<Bytes, Long> client, BooleanSupplier isOver, int secondsMax) {
         Histogram histogram = new ConcurrentHistogram(TimeUnit.MINUTES.toNanos(10), 3);
         List<CompletableFuture<Long>> open = new ArrayList<>();

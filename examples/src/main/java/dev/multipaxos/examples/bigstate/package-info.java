@@ -1,4 +1,7 @@
-/** A state that is larger than the memory of its members: shows that snapshots stream, and measures what a transfer costs. */
+/**
+ * A state that is larger than the members' memory. It shows that snapshots are streamed, and measures the cost of a
+ * snapshot transfer.
+ */
 @NullMarked
 package dev.multipaxos.examples.bigstate;
 

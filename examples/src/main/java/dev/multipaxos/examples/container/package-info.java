@@ -1,4 +1,4 @@
-/** A member that a service manager or Kubernetes runs. */
+/** A member that runs under a service manager or Kubernetes. */
 @NullMarked
 package dev.multipaxos.examples.container;
 

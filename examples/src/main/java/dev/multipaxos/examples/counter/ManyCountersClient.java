@@ -3,7 +3,7 @@ package dev.multipaxos.examples.counter;
 import dev.multipaxos.Codec;
 import dev.multipaxos.transport.netty.HostClient;
 
-/** Adds 1 to one of the {@link ManyCounters}, from a process that is no host. Start it with the counter's name. */
+/** Adds 1 to one of the {@link ManyCounters} from a client process. The argument is the counter's name. */
 public final class ManyCountersClient {
 
     private ManyCountersClient() {}

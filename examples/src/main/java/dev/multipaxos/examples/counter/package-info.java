@@ -1,4 +1,4 @@
-/** The smallest program on the library. */
+/** Minimal programs that use the library. */
 @NullMarked
 package dev.multipaxos.examples.counter;
 

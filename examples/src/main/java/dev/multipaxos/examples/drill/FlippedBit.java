@@ -22,8 +22,9 @@ import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * What happens when a bit of the state flips in the memory of one of three members: the others name it, and it stops.
- * The bit is of a balance that no command touches, so no answer shows it. {@code bin/drill} runs this.
+ * Flips a bit in the in-memory state of one of three members. The comparison with the other replicas identifies the
+ * diverged member, which then stops. No command touches the corrupted balance, so no result reveals the error. {@code
+ * bin/drill} runs this program.
  */
 public final class FlippedBit {
 
@@ -31,7 +32,7 @@ public final class FlippedBit {
     private static final int BROKEN = 3;
     private static final Duration PAUSE = Duration.ofMillis(20);
 
-    /** Balances; a command adds 1 to the first. */
+    /** Account balances. A command adds its amount to the first account. */
     private static final class Balances implements StateMachine<Long, Long> {
         private final long[] balances = new long[ACCOUNTS];
 
@@ -70,7 +71,7 @@ public final class FlippedBit {
             }
         }
 
-        /** What a cosmic ray does, or a worn-out memory. */
+        /** Simulates a memory error. */
         void flipABit() {
             balances[ACCOUNTS / 2] ^= 1L << 40;
         }
@@ -79,9 +80,9 @@ public final class FlippedBit {
     private FlippedBit() {}
 
     /**
-     * Runs three members in this process until one has stopped.
+     * Runs three members in this process until one of them stops.
      *
-     * @param arguments an empty directory, and three free ports
+     * @param arguments an empty directory and three free ports
      * @throws Exception if a member cannot be started
      */
     public static void main(String[] arguments) throws Exception {
@@ -107,19 +108,20 @@ public final class FlippedBit {
                         })
                         .start());
             }
-            // It has to have agreed once with the others: until then they may only write things down differently.
+            // The member's digest must first match the others' once. Until then, a mismatch could be a mere encoding
+            // difference.
             runFor(nodes.get(0), Duration.ofSeconds(21), stopped);
             Instant flipped = Instant.now();
             nodes.get(BROKEN - 1)
                     .read(Consistency.LOCAL, () -> {
-                        broken.flipABit(); // on the thread that owns the state
+                        broken.flipABit(); // This runs on the thread that owns the state.
                         return 0;
                     })
                     .join();
-            System.out.println("a bit of node " + BROKEN + "'s state has flipped");
+            System.out.println("flipped a bit in the state of node " + BROKEN);
             runFor(nodes.get(0), Duration.ofMinutes(2), stopped);
             if (!stopped.isDone() || nodes.get(BROKEN - 1).status().failure() == null) {
-                throw new IllegalStateException("nobody has noticed it");
+                throw new IllegalStateException("the flipped bit was not detected");
             }
             System.out.printf(
                     "after %d ms: %s%n",
@@ -130,7 +132,7 @@ public final class FlippedBit {
         }
     }
 
-    /** Members compare what the log says they should have, so it has to go on. */
+    /** Keeps proposing commands, because the members compare their replicas only as the log advances. */
     private static void runFor(PaxosNode<Long, Long> node, Duration time, CompletableFuture<?> ended)
             throws InterruptedException {
         Instant end = Instant.now().plus(time);

@@ -1,4 +1,6 @@
-/** What {@code bin/drill} shows that the command line of the store cannot: a memory that fails. */
+/**
+ * The memory corruption scenario of {@code bin/drill}, which cannot be shown with the key-value store's command line.
+ */
 @NullMarked
 package dev.multipaxos.examples.drill;
 

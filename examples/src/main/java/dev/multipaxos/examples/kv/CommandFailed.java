@@ -1,16 +1,16 @@
 package dev.multipaxos.examples.kv;
 
-/** A command of the command line failed; the message is one line for its user, who reads it on standard error. */
+/** Signals that a CLI command failed. The message is printed to standard error for the user. */
 public final class CommandFailed extends RuntimeException {
     private static final long serialVersionUID = 1;
 
     private final int exitCode;
 
     /**
-     * Reports a failure.
+     * Creates the exception.
      *
-     * @param exitCode what the process exits with, one of those in {@link Kv}
-     * @param message what is wrong and what to do
+     * @param exitCode the exit code of the process, one of the constants in {@link Kv}
+     * @param message a description of the problem and how to fix it
      */
     public CommandFailed(int exitCode, String message) {
         super(message);

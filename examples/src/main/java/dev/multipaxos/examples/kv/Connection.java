@@ -9,8 +9,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import picocli.CommandLine.Option;
 
-/** The options that all commands of the client have, and what they do with them. */
-@SuppressWarnings("NullAway.Init") // picocli fills the fields
+/** The connection options that all client commands share, with helpers that send requests. */
+@SuppressWarnings("NullAway.Init") // picocli sets the fields.
 final class Connection {
 
     @Option(
@@ -18,21 +18,21 @@ final class Connection {
             split = ",",
             paramLabel = "HOST:PORT",
             defaultValue = "127.0.0.1:7001,127.0.0.1:7002,127.0.0.1:7003",
-            description = "Some of the servers, or all (default: ${DEFAULT-VALUE}).")
+            description = "One or more of the servers (default: ${DEFAULT-VALUE}).")
     private List<String> servers;
 
     @Option(
             names = "--timeout",
             paramLabel = "SECONDS",
             defaultValue = "10",
-            description = "How long to wait for an answer (default: ${DEFAULT-VALUE}).")
+            description = "How long to wait for a response (default: ${DEFAULT-VALUE}).")
     private double timeoutSeconds;
 
     List<String> servers() {
         return servers;
     }
 
-    /** Opens a client to these servers; {@link CommandFailed} if they make no sense. */
+    /** Opens a client for these servers. Throws {@link CommandFailed} if the addresses or the timeout are invalid. */
     PaxosClient<KvCommand, KvAnswer> open(List<String> addresses) {
         if (!(timeoutSeconds >= 0.001 && timeoutSeconds <= 86_400)) {
             throw new CommandFailed(Kv.USAGE, "--timeout " + timeoutSeconds + " must be 0.001 to 86400 seconds");
@@ -63,7 +63,7 @@ final class Connection {
         return outcome(client.read(local ? Consistency.LOCAL : Consistency.LINEARIZABLE, query));
     }
 
-    /** Waits for an answer; one that is a refusal, and whatever goes wrong, becomes one line that says what to do. */
+    /** Waits for a response. Turns a refusal or a failed request into a {@link CommandFailed}. */
     private KvAnswer outcome(CompletableFuture<KvAnswer> future) {
         KvAnswer answer = await(future);
         if (answer instanceof KvAnswer.Refused refused) {
@@ -72,7 +72,7 @@ final class Connection {
         return answer;
     }
 
-    /** Waits for what a server says; whatever goes wrong becomes one line that says what to do. */
+    /** Waits for a response. Turns a failed request into a {@link CommandFailed} with one line of advice. */
     <T> T await(CompletableFuture<T> future) {
         try {
             return future.join();

@@ -5,10 +5,10 @@ import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 
-/** Reads what a {@link FieldWriter} wrote; whatever else it is given ends in a {@link MalformedException}. */
+/** Reads the fields that a {@link FieldWriter} wrote. Malformed input causes a {@link MalformedException}. */
 final class FieldReader {
 
-    /** The bytes are not what they should be. */
+    /** Signals malformed input. */
     static final class MalformedException extends RuntimeException {
         private static final long serialVersionUID = 1;
 
@@ -19,7 +19,7 @@ final class FieldReader {
             this.reason = reason;
         }
 
-        /** What is wrong with the bytes. */
+        /** Returns a description of the error. */
         String reason() {
             return reason;
         }
@@ -66,7 +66,10 @@ final class FieldReader {
         return (int) value;
     }
 
-    /** Reads how many items follow; each takes a byte at least, so that a wrong count cannot make anyone allocate much. */
+    /**
+     * Reads an item count. Each item takes at least one byte, so a count above the remaining bytes is rejected before
+     * it can cause a large allocation.
+     */
     int items() {
         int count = count();
         if (count > in.remaining()) {

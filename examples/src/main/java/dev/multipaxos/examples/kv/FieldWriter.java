@@ -3,7 +3,10 @@ package dev.multipaxos.examples.kv;
 import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
 
-/** Writes fields one after the other: numbers in groups of seven bits, low ones first; texts as a length and UTF-8. */
+/**
+ * Writes a sequence of fields. Numbers are varints (7 bits per byte, low bits first). Strings are length-prefixed
+ * UTF-8.
+ */
 final class FieldWriter {
     private final ByteArrayOutputStream out = new ByteArrayOutputStream();
 

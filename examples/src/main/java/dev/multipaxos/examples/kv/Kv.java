@@ -10,7 +10,7 @@ import picocli.CommandLine.IVersionProvider;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ScopeType;
 
-/** The command line of the store: a server, a client, and a demonstration. */
+/** The key-value store's command line: a server, a client and a demo. */
 @Command(
         name = "kv",
         description = "A key-value store that is replicated by Multipaxos.",
@@ -18,10 +18,10 @@ import picocli.CommandLine.ScopeType;
         synopsisSubcommandLabel = "COMMAND",
         exitCodeListHeading = "%nExit codes:%n",
         exitCodeList = {
-            "0:all went well",
-            "1:the key is absent, or not as expected; of other commands: it failed",
-            "2:the command line or the configuration is wrong",
-            "3:no server could be asked, or the outcome of a write is not known"
+            "0:success",
+            "1:the key is absent or not as expected, or another kind of command failed",
+            "2:the command line or the configuration is invalid",
+            "3:no server responded, or the outcome of a write is unknown"
         },
         subcommands = {
             KvServer.class,
@@ -37,37 +37,37 @@ import picocli.CommandLine.ScopeType;
             Demo.class,
             Soak.class
         })
-@SuppressWarnings("UnusedVariable") // picocli looks at the options
+@SuppressWarnings("UnusedVariable") // picocli reads the options.
 public final class Kv {
 
-    /** All went well. */
+    /** The command succeeded. */
     public static final int OK = 0;
 
-    /** The key is absent or not as expected; a server or the demonstration failed. */
+    /** The key is absent or not as expected, or a server or the demo failed. */
     public static final int FAILED = 1;
 
-    /** The command line or the configuration is wrong. */
+    /** The command line or the configuration is invalid. */
     public static final int USAGE = 2;
 
-    /** No server could be asked, or what became of a write is not known. */
+    /** No server responded, or the outcome of a write is unknown. */
     public static final int UNAVAILABLE = 3;
 
     @Option(
             names = {"-h", "--help"},
             usageHelp = true,
             scope = ScopeType.INHERIT,
-            description = "Explains the command.")
+            description = "Show this help and exit.")
     private boolean help;
 
     @Option(
             names = {"-V", "--version"},
             versionHelp = true,
-            description = "Prints the version.")
+            description = "Print the version and exit.")
     private boolean version;
 
     private Kv() {}
 
-    /** Knows the version from the jar; a program that runs from classes has none. */
+    /** Reads the version from the JAR's manifest. There is no version when running from class files. */
     static final class Version implements IVersionProvider {
         @Override
         public String[] getVersion() {
@@ -77,10 +77,10 @@ public final class Kv {
     }
 
     /**
-     * Makes the command line.
+     * Creates the command line.
      *
-     * @param out where results go
-     * @param err where complaints go
+     * @param out the stream for results
+     * @param err the stream for errors
      * @return the command line
      */
     public static CommandLine commandLine(PrintWriter out, PrintWriter err) {
@@ -99,7 +99,7 @@ public final class Kv {
     /**
      * Runs the command line and exits.
      *
-     * @param args its words
+     * @param args the command-line arguments
      */
     public static void main(String[] args) {
         PrintWriter out = new PrintWriter(System.out, true, StandardCharsets.UTF_8);

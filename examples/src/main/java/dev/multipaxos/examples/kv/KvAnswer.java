@@ -2,84 +2,84 @@ package dev.multipaxos.examples.kv;
 
 import java.util.List;
 
-/** What the store answers. Every change of the store has a number, its revision: 1, 2, 3 … */
+/** A response of the store. Each change to the store has a revision number, counting from 1. */
 public sealed interface KvAnswer {
 
     /**
-     * The write was carried out.
+     * The write was applied.
      *
-     * @param revision its number
+     * @param revision the revision of the write
      */
     record Written(long revision) implements KvAnswer {}
 
     /**
-     * The key is there.
+     * The key exists.
      *
      * @param value its value
-     * @param revision the number of its last change
+     * @param revision the revision of its last change
      */
     record Found(String value, long revision) implements KvAnswer {}
 
-    /** The key is absent; a delete of it changed nothing. */
+    /** The key is absent. If the request was a delete, it had no effect. */
     record NotFound() implements KvAnswer {}
 
-    /** The key is as it was at the revision that was seen. */
+    /** The key has not changed since the revision given in the request. */
     record Unchanged() implements KvAnswer {}
 
     /**
-     * The key is not as a compare-and-set expected; nothing was changed.
+     * A compare-and-set had no effect, because the key is not in the expected state.
      *
-     * @param value its value; empty if it is absent
-     * @param revision the number of its last change; 0 if it is absent
+     * @param value the key's current value, or an empty string if the key is absent
+     * @param revision the revision of the key's last change, or 0 if the key is absent
      */
     record Conflict(String value, long revision) implements KvAnswer {}
 
     /**
-     * One key of a page.
+     * One entry of a page.
      *
      * @param key the key
      * @param value its value
-     * @param revision the number of its last change
+     * @param revision the revision of its last change
      */
     record Item(String key, String value, long revision) {}
 
     /**
-     * A page of keys, ascending.
+     * A page of entries in ascending key order.
      *
-     * @param items the keys
-     * @param more whether there are more after the last of them
+     * @param items the entries
+     * @param more whether more entries follow this page
      */
     record Page(List<Item> items, boolean more) implements KvAnswer {
-        /** Freezes the list. */
+        /** Makes an immutable copy of the list. */
         public Page {
             items = List.copyOf(items);
         }
     }
 
     /**
-     * How a server sees itself.
+     * A server's view of its own role and progress.
      *
-     * @param node its node id
-     * @param leads whether it leads
-     * @param leader the leader that it knows of; 0 if none
-     * @param executedSlot the last slot that it executed, perhaps a few ticks ago
+     * @param node the server's node id
+     * @param leads whether the server is the leader
+     * @param leader the id of the leader that the server knows, or 0 if none
+     * @param executedSlot the last slot that the server executed, possibly a few ticks out of date
      */
     record Member(int node, boolean leads, int leader, long executedSlot) {}
 
     /**
-     * A server and what it holds. Two servers with the same revision have the same content, and so the same hash.
+     * A server's status and a summary of its content. Servers at the same revision have the same content and hash.
      *
      * @param member the server
-     * @param revision the number of its last change
-     * @param keys how many keys it has
+     * @param revision the revision of the last change
+     * @param keys the number of keys
      * @param contentHash the hash of all keys, values and revisions
      */
     record ServerStatus(Member member, long revision, int keys, long contentHash) implements KvAnswer {}
 
     /**
-     * The command cannot be carried out, and changed nothing.
+     * The command was rejected and had no effect.
      *
-     * @param reason what is wrong and what to do
+     * @param reason a description of the problem and how to fix it
      */
     record Refused(String reason) implements KvAnswer {}
 }

@@ -8,8 +8,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Commands and answers as bytes: the version of the format, what it is, and its fields. Commands are kept in the journal, so a
- * version that was ever written must be understood for ever.
+ * Encodes commands and responses as a format version, a type tag and the fields. Commands are stored in the journal, so
+ * every format version that was ever written must remain readable.
  */
 public final class KvCodec {
     private static final int VERSION = 1;
@@ -37,7 +37,7 @@ public final class KvCodec {
 
     private KvCodec() {}
 
-    /** {@return the codec for commands; bytes that are none become {@link KvCommand.Unreadable}} */
+    /** {@return the codec for commands, which decodes malformed bytes as {@link KvCommand.Unreadable}} */
     public static Codec<KvCommand> commands() {
         return new Codec<>() {
             @Override
@@ -59,7 +59,7 @@ public final class KvCodec {
         };
     }
 
-    /** {@return the codec for answers; bytes that are none are an {@link IllegalArgumentException}} */
+    /** {@return the codec for responses, which throws {@link IllegalArgumentException} for malformed bytes} */
     public static Codec<KvAnswer> answers() {
         return new Codec<>() {
             @Override
@@ -76,8 +76,8 @@ public final class KvCodec {
                     return answer;
                 } catch (MalformedException e) {
                     throw new IllegalArgumentException(
-                            "these " + bytes.length() + " bytes are no answer of this store: " + e.reason()
-                                    + "; is it a kv server that answers?",
+                            "cannot decode a response of " + bytes.length() + " bytes: " + e.reason()
+                                    + "; check that the server is a kv server",
                             e);
                 }
             }

@@ -1,19 +1,19 @@
 package dev.multipaxos.examples.kv;
 
-/** What the store can be told and asked. */
+/** A request to the store: a write or a query. */
 public sealed interface KvCommand {
 
-    /** Changes the store, and so goes through the log. */
+    /** A command that changes the store and therefore goes through the log. */
     sealed interface Write extends KvCommand {
-        /** {@return the key that it is about} */
+        /** {@return the key to change} */
         String key();
     }
 
-    /** Changes nothing; answered by one member from its own state. */
+    /** A read-only request, which one member serves from its own state. */
     sealed interface Query extends KvCommand {}
 
     /**
-     * Sets a key, whatever it was.
+     * Sets a key unconditionally.
      *
      * @param key the key
      * @param value its new value
@@ -28,73 +28,75 @@ public sealed interface KvCommand {
     record Delete(String key) implements Write {}
 
     /**
-     * Adds to the end of a value; a key that is absent counts as empty.
+     * Appends to a value. An absent key is treated as empty.
      *
      * @param key the key
-     * @param value what is added
+     * @param value the text to append
      */
     record Append(String key, String value) implements Write {}
 
     /**
-     * Sets a key if it is as expected.
+     * Sets a key if it is in the expected state.
      *
      * @param key the key
-     * @param expected how it must be
-     * @param value its new value
+     * @param expected the expected state
+     * @param value the new value
      */
     record CompareAndSet(String key, Expected expected, String value) implements Write {}
 
-    /** How a key must be for a {@link CompareAndSet} to succeed. */
+    /** The condition that a key must meet for a {@link CompareAndSet} to succeed. */
     sealed interface Expected {
-        /** It must not be there. */
+        /** The key must be absent. */
         record Absent() implements Expected {}
 
         /**
-         * It must have this value.
+         * The key must have this value.
          *
          * @param value the value
          */
         record Value(String value) implements Expected {}
 
         /**
-         * Its last change must be this one: safe even if the value went away and came back.
+         * The key's last change must have this revision. This also detects a value that was changed and then changed
+         * back.
          *
-         * @param revision the revision of that change
+         * @param revision the expected revision
          */
         record Revision(long revision) implements Expected {}
     }
 
     /**
-     * Asks for a value.
+     * Reads a value.
      *
      * @param key the key
      */
     record Get(String key) implements Query {}
 
     /**
-     * Asks for a value, if it is another than the one that was seen last.
+     * Reads a value if the key has changed since the client last saw it.
      *
      * @param key the key
-     * @param revision the revision that was seen; 0 if the key was absent
+     * @param revision the last revision that the client saw, or 0 if the key was absent
      */
     record GetUnlessSeen(String key, long revision) implements Query {}
 
     /**
-     * Asks for keys in order, one page at a time.
+     * Lists keys in order, one page at a time.
      *
-     * @param prefix how the keys begin; empty for all
-     * @param after only keys greater than this one; empty to begin
-     * @param limit the most items in the answer, 1 to {@link KvStateMachine#PAGE_ITEMS_MAX}; it may have fewer
+     * @param prefix the key prefix, or an empty string for all keys
+     * @param after the exclusive lower bound of the keys, or an empty string for the first page
+     * @param limit the maximum number of items to return, from 1 to {@link KvStateMachine#PAGE_ITEMS_MAX}
      */
     record Scan(String prefix, String after, int limit) implements Query {}
 
-    /** Asks a server who it is and what it holds. */
+    /** Requests a server's role and a summary of its content. */
     record Status() implements Query {}
 
     /**
-     * Stands for bytes that are no command. It travels through the log like any other, and is refused with the reason.
+     * Represents bytes that cannot be decoded as a command. It goes through the log like any other command, and the
+     * state machine rejects it with the reason.
      *
-     * @param reason what is wrong with the bytes
+     * @param reason why decoding failed
      */
     record Unreadable(String reason) implements KvCommand {}
 }

@@ -27,37 +27,36 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** One member of the store in this process, until the process is told to end. */
+/** Runs one member of the store until the process is terminated. */
 @Command(name = "server", description = "Runs one member of the store in the foreground.", sortOptions = false)
-@SuppressWarnings("NullAway.Init") // picocli fills the fields
+@SuppressWarnings("NullAway.Init") // picocli sets the fields.
 final class KvServer implements Callable<Integer> {
 
     @Option(
             names = "--id",
-            description = "Which of the members this is. With --join an id that no member ever had; if it is not given,"
-                    + " the next free one.")
+            description = "This member's id. With --join, it must be an id that no member has ever had, and it"
+                    + " defaults to the next free id.")
     private int id;
 
     @Option(
             names = "--members",
             split = ",",
             paramLabel = "ID=HOST:PORT",
-            description = "All founding members, this one included; the same on every one of them.")
+            description = "All initial members, including this one. The list must be the same on each of them.")
     private List<String> members = List.of();
 
     @Option(
             names = "--join",
             split = ",",
             paramLabel = "HOST:PORT",
-            description =
-                    "In place of --members: some servers of a store that runs. This one learns what they hold, and"
-                            + " becomes a member by 'kv members add' or 'replace'.")
+            description = "Instead of --members: one or more servers of a running store. This server copies their"
+                    + " data, and becomes a member through 'kv members add' or 'kv members replace'.")
     private List<String> join = List.of();
 
     @Option(
             names = "--address",
             paramLabel = "HOST:PORT",
-            description = "With --join: where the others reach this server.")
+            description = "With --join: the address at which the other servers reach this one.")
     private @Nullable String address;
 
     @Option(names = "--data", required = true, paramLabel = "DIR", description = "Where the member keeps its journal.")
@@ -66,13 +65,13 @@ final class KvServer implements Callable<Integer> {
     @Option(
             names = "--bind",
             paramLabel = "HOST:PORT",
-            description = "Where to listen, if it is not the member's own address.")
+            description = "The address to listen on, if it differs from the member's address.")
     private @Nullable String bind;
 
     @Option(
             names = "--segment-mib",
             paramLabel = "N",
-            description = "The size of a file of the journal in MiB (default: ${DEFAULT-VALUE}).")
+            description = "The size of a journal segment in MiB (default: ${DEFAULT-VALUE}).")
     private int segmentMib = FileStorage.SEGMENT_BYTES_DEFAULT >> 20;
 
     @Option(
@@ -85,31 +84,31 @@ final class KvServer implements Callable<Integer> {
     @Option(
             names = "--keep-mib",
             paramLabel = "N",
-            description = "How much of the journal stays behind a snapshot, in MiB (default: ${DEFAULT-VALUE}).")
+            description =
+                    "How much of the journal before a snapshot is retained, in MiB (default:" + " ${DEFAULT-VALUE}).")
     private long keepMib = Retention.defaults().keepBytes() >> 20;
 
-    @Option(names = "--lan", description = "Shorter times, for machines in one room that do not pause.")
+    @Option(names = "--lan", description = "Use shorter timeouts, for machines on one LAN that do not pause.")
     private boolean lan;
 
     @Option(
             names = "--lease",
-            description =
-                    "Have the leader hold a lease, so that it answers reads of consistency LEASE by itself. The same"
-                            + " on every server.")
+            description = "Enable leader leases, so that the leader serves LEASE reads locally. The setting must"
+                    + " be the same on every server.")
     private boolean lease;
 
     @Option(
             names = "--page",
             split = ",",
             paramLabel = "[HOST:]PORT",
-            description =
-                    "Show a live page at this address, to this machine alone unless a host is named. Further addresses are"
-                            + " those of other servers' pages, which it shows, too.")
+            description = "Serve a live status page at this address, on loopback only unless a host is given."
+                    + " Further addresses name the pages of other servers, which this page also shows.")
     private List<String> page = List.of();
 
     @Option(
             names = "--end-with-input",
-            description = "End when standard input ends: the server does not outlive the program that started it.")
+            description =
+                    "Exit when standard input is closed, so that the server does not outlive its parent" + " process.")
     private boolean endWithInput;
 
     @Spec
@@ -121,9 +120,9 @@ final class KvServer implements Callable<Integer> {
 
     @Override
     public Integer call() {
-        System.setProperty("kv.log", "INFO"); // read by logback.xml, before anything is logged
+        System.setProperty("kv.log", "INFO"); // logback.xml reads this, so set it before the first log call.
         PaxosNode<KvCommand, KvAnswer> node = start(checkedMembership());
-        id = node.status().node(); // it may have been given one
+        id = node.status().node(); // A joining server may have been assigned an id.
         running.set(node);
         Runtime.getRuntime().addShutdownHook(new Thread(node::close, "kv-shutdown"));
         spec.commandLine()
@@ -150,7 +149,7 @@ final class KvServer implements Callable<Integer> {
     }
 
     /**
-     * Opens the live page, if one is wanted, for as long as the process runs. A server is not worse for the lack of it.
+     * Serves the live page, if requested, until the process exits. A failure is reported but does not stop the server.
      */
     private void openPage(PaxosNode<KvCommand, KvAnswer> node) {
         if (page.isEmpty()) {
@@ -161,19 +160,20 @@ final class KvServer implements Callable<Integer> {
             LivePage live = LivePage.of(node, page.get(0), others);
             spec.commandLine().getOut().println("its live page is " + live.address());
         } catch (IllegalArgumentException | UncheckedIOException e) {
-            spec.commandLine().getErr().println("--page: it has no live page: " + e.getMessage());
+            spec.commandLine().getErr().println("--page: cannot open the live page: " + e.getMessage());
         }
     }
 
-    /** Finds out who the founders are; null if this server joins. */
+    /** Validates the options and returns the initial members, or null if this server joins a running store. */
     private @Nullable Membership checkedMembership() {
         List<String> problems = new ArrayList<>();
         Membership membership = join.isEmpty() ? founders(problems) : null;
         if (!join.isEmpty() && !members.isEmpty()) {
-            problems.add("--members and --join exclude each other: the first founds a store, the second finds one");
+            problems.add("--members and --join are mutually exclusive: --members bootstraps a new store, and"
+                    + " --join joins a running one");
         }
         if (join.isEmpty() != (address == null)) {
-            problems.add("--join and --address belong together");
+            problems.add("--join and --address must be used together");
         }
         if (Files.exists(data) && !Files.isDirectory(data)) {
             problems.add("--data " + data + " is not a directory");
@@ -192,7 +192,7 @@ final class KvServer implements Callable<Integer> {
 
     private Membership founders(List<String> problems) {
         if (members.isEmpty()) {
-            problems.add("--members is missing, or --join if the store runs already");
+            problems.add("--members is missing; use --join instead if the store is already running");
         }
         List<Member> parsed = new ArrayList<>();
         for (String text : members) {
@@ -221,7 +221,7 @@ final class KvServer implements Callable<Integer> {
                 .retention(Retention.defaults()
                         .withSnapshotEveryBytes(snapshotEveryMib << 20)
                         .withKeepBytes(keepMib << 20)
-                        .withUnprovedBytes(0)) // tests restore what this state machine writes
+                        .withUnprovedBytes(0)) // Tests verify that the snapshots can be restored.
                 .timing(lease ? timing.withLease(timing.election()) : timing)
                 .listener(new NodeListener() {
                     @Override
@@ -248,7 +248,8 @@ final class KvServer implements Callable<Integer> {
     }
 
     private CommandFailed wrong(List<String> problems) {
-        return new CommandFailed(Kv.USAGE, name() + " cannot run like this:\n  - " + String.join("\n  - ", problems));
+        return new CommandFailed(
+                Kv.USAGE, name() + " has an invalid configuration:\n  - " + String.join("\n  - ", problems));
     }
 
     private String name() {
@@ -258,7 +259,7 @@ final class KvServer implements Callable<Integer> {
     private KvAnswer.Member self() {
         PaxosNode<KvCommand, KvAnswer> node = running.get();
         if (node == null) {
-            return new KvAnswer.Member(id, false, 0, 0); // asked before start returned
+            return new KvAnswer.Member(id, false, 0, 0); // The query arrived before start returned.
         }
         NodeStatus status = node.status();
         return new KvAnswer.Member(
@@ -268,10 +269,10 @@ final class KvServer implements Callable<Integer> {
     private void awaitEndOfInput() {
         try {
             while (System.in.read() >= 0) {
-                // whatever is said here is not for the server
+                // Discard the input and wait for its end.
             }
         } catch (IOException e) {
-            throw new UncheckedIOException("standard input cannot be read; the server ends with it", e);
+            throw new UncheckedIOException("cannot read standard input, so the server is stopping", e);
         } finally {
             ended.countDown();
         }

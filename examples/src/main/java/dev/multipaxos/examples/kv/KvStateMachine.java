@@ -19,23 +19,23 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The store: keys in order, each with a value and the revision of its last change.
+ * The store: a sorted map from each key to its value and the revision of its last change.
  *
- * <p>The content hash is the sum of the hashes of all entries. It is kept up to date with every change at the cost of the
- * entries that change, does not depend on the order, and is the same exactly where keys, values and revisions are.
+ * <p>The content hash is the sum of the hashes of all entries, so a change updates it by hashing only the affected
+ * entry. It depends only on the keys, values and revisions, not on the order of updates.
  */
 public final class KvStateMachine implements StateMachine<KvCommand, KvAnswer> {
 
-    /** The longest key, in chars. */
+    /** The maximum key length, in chars. */
     public static final int KEY_CHARS_MAX = 1_024;
 
-    /** The longest value, in chars: any text of this length fits into one command, of 1 MiB. */
+    /** The maximum value length, in chars. Any string of this length fits into a command of 1 MiB. */
     public static final int VALUE_CHARS_MAX = 256 << 10;
 
-    /** The most items on a page. */
+    /** The maximum number of items on a page. */
     public static final int PAGE_ITEMS_MAX = 10_000;
 
-    /** A page ends when it has this many chars, so that it fits into one frame, of 4 MiB. */
+    /** A page ends when it reaches this many chars, so that it fits into a frame of 4 MiB. */
     static final int PAGE_CHARS_MAX = 512 << 10;
 
     private static final int SNAPSHOT_MAGIC = 0x4B56_534E; // KVSN
@@ -49,9 +49,9 @@ public final class KvStateMachine implements StateMachine<KvCommand, KvAnswer> {
     private long contentHash;
 
     /**
-     * Makes an empty store.
+     * Creates an empty store.
      *
-     * @param self how the server that it runs in sees itself; asked on the thread that applies
+     * @param self supplies the status of the enclosing server; called on the apply thread
      */
     public KvStateMachine(Supplier<KvAnswer.Member> self) {
         this.self = self;
@@ -109,7 +109,7 @@ public final class KvStateMachine implements StateMachine<KvCommand, KvAnswer> {
             return set(put.key(), put.value());
         }
         if (write instanceof KvCommand.Append append) {
-            // the length first: a value that is refused must not be built
+            // Check the length first, to avoid building a value that will be rejected.
             String old = before == null ? "" : before.value();
             return tooLong(old.length() + append.value().length())
                     ? refuseLength(old.length() + append.value().length())
@@ -191,11 +191,11 @@ public final class KvStateMachine implements StateMachine<KvCommand, KvAnswer> {
         return new KvAnswer.Page(items, false);
     }
 
-    /** FNV-1a over the chars, and a last mixing so that sums of similar entries do not meet. */
+    /** Computes FNV-1a over the chars, with a final mixing step so that sums of similar entries do not collide. */
     private static long hash(String key, Entry entry) {
         long hash = 0xCBF2_9CE4_8422_2325L;
         hash = hash(hash, key);
-        hash = (hash ^ 0xFFFF_FFFFL) * 0x100_0000_01B3L; // no char: tells "ab","c" from "a","bc"
+        hash = (hash ^ 0xFFFF_FFFFL) * 0x100_0000_01B3L; // This non-char separates "ab","c" from "a","bc".
         hash = hash(hash, entry.value());
         hash = (hash ^ entry.revision()) * 0x100_0000_01B3L;
         hash = (hash ^ (hash >>> 32)) * 0xD6E8_FEB8_6659_FD93L;
@@ -244,11 +244,11 @@ public final class KvStateMachine implements StateMachine<KvCommand, KvAnswer> {
     public void restore(InputStream from) throws IOException {
         DataInputStream in = new DataInputStream(from);
         if (in.readInt() != SNAPSHOT_MAGIC) {
-            throw new IOException("this is no snapshot of a key-value store: it begins with other bytes");
+            throw new IOException("this is not a snapshot of a key-value store: the magic number is wrong");
         }
         int version = in.readUnsignedByte();
         if (version != SNAPSHOT_VERSION) {
-            throw new IOException("the snapshot has version " + version + ", and this program knows only "
+            throw new IOException("the snapshot has version " + version + ", but this program supports only version "
                     + SNAPSHOT_VERSION + ": run the newer program");
         }
         NavigableMap<String, Entry> restored = new TreeMap<>();
@@ -264,7 +264,7 @@ public final class KvStateMachine implements StateMachine<KvCommand, KvAnswer> {
         long written = in.readLong();
         if (written != restoredHash || restored.size() != count) {
             throw new IOException("the snapshot is damaged: its content has hash " + Long.toHexString(restoredHash)
-                    + ", and " + Long.toHexString(written) + " was written; restore it from another member");
+                    + ", but the stored hash is " + Long.toHexString(written) + "; restore it from another member");
         }
         entries = restored;
         revision = restoredRevision;
@@ -274,12 +274,12 @@ public final class KvStateMachine implements StateMachine<KvCommand, KvAnswer> {
     private static String readText(DataInputStream in, int bytesMax) throws IOException {
         int length = in.readInt();
         if (length < 0 || length > bytesMax) {
-            throw new IOException("the snapshot is damaged: a text of " + length + " bytes, where at most " + bytesMax
-                    + " can be; restore it from another member");
+            throw new IOException("the snapshot is damaged: a string has " + length + " bytes, but the maximum is "
+                    + bytesMax + "; restore it from another member");
         }
         byte[] utf8 = in.readNBytes(length);
         if (utf8.length < length) {
-            throw new IOException("the snapshot is cut off in the middle of a text; restore it from another member");
+            throw new IOException("the snapshot is cut off in the middle of a string; restore it from another member");
         }
         return new String(utf8, StandardCharsets.UTF_8);
     }

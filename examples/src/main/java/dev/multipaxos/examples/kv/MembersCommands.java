@@ -22,12 +22,12 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** Tells who the members of the store are, and changes that. */
+/** Lists and changes the members of the store. */
 @Command(
         name = "members",
         description = "Lists the members, or changes them.",
         subcommands = {MembersCommands.Add.class, MembersCommands.Remove.class, MembersCommands.Replace.class})
-@SuppressWarnings("NullAway.Init") // picocli fills the fields
+@SuppressWarnings("NullAway.Init") // picocli sets the fields.
 final class MembersCommands implements Callable<Integer> {
 
     @Mixin
@@ -49,16 +49,16 @@ final class MembersCommands implements Callable<Integer> {
                         member == list.leader() ? "  leads" : "");
             }
             if (!list.settled()) {
-                out.println("The last change is not settled yet: who was removed is still needed.");
+                out.println("The last change is not settled yet: the removed members are still needed.");
             }
         }
         return Kv.OK;
     }
 
-    /** What the changes have in common. */
+    /** The options and logic that all membership changes share. */
     static final class Change {
         private static final long LOOK_MILLIS = 100;
-        private static final long LOOKS_PER_LINE = 10; // while only numbers change
+        private static final long LOOKS_PER_LINE = 10; // Applies while only the slot count changes.
 
         @Mixin
         private Connection connection;
@@ -67,14 +67,14 @@ final class MembersCommands implements Callable<Integer> {
                 names = "--within",
                 paramLabel = "SECONDS",
                 defaultValue = "600",
-                description = "How long the change has to get into the log (default: ${DEFAULT-VALUE}).")
+                description = "The deadline for the change to reach the log (default: ${DEFAULT-VALUE}).")
         private long withinSeconds;
 
         @Option(
                 names = "--again",
                 paramLabel = "CHANGE",
                 defaultValue = "0",
-                description = "The number of this change, if it was asked for before and its outcome is not known.")
+                description = "The id of an earlier attempt at this change whose outcome is unknown.")
         private long change;
 
         int run(PrintWriter out, Set<Integer> removed, Set<Integer> added) throws InterruptedException {
@@ -92,7 +92,7 @@ final class MembersCommands implements Callable<Integer> {
                     Thread.sleep(LOOK_MILLIS);
                 }
                 out.println("Done: the members are " + words(wanted.future().join())
-                        + (removed.isEmpty() ? "" : ". What server " + words(removed) + " kept can be deleted"));
+                        + (removed.isEmpty() ? "" : ". The data of server " + words(removed) + " can be deleted"));
                 return Kv.OK;
             } catch (IllegalArgumentException e) {
                 throw new CommandFailed(Kv.USAGE, String.valueOf(e.getMessage()));
@@ -105,7 +105,7 @@ final class MembersCommands implements Callable<Integer> {
             if (e.getCause() instanceof PaxosException.NotExecuted refused) {
                 return new CommandFailed(Kv.FAILED, String.valueOf(refused.getMessage()));
             } else if (e.getCause() instanceof PaxosException other) {
-                return new CommandFailed(Kv.UNAVAILABLE, other.getMessage() + "; --again asks for the same change");
+                return new CommandFailed(Kv.UNAVAILABLE, other.getMessage() + "; use --again to retry the same change");
             }
             throw e;
         }
@@ -113,10 +113,11 @@ final class MembersCommands implements Callable<Integer> {
         private static String describe(Progress progress) {
             return switch (progress.stage()) {
                 case WAITING -> "Waiting: " + progress.why();
-                case CATCHING_UP -> "Server " + progress.node() + " catches up; " + progress.slots() + " slots to go";
-                case PROPOSED -> "The change is in the log, or on its way there";
-                case GOVERNS -> "The new members decide";
-                case SETTLED -> "The new members hold everything";
+                case CATCHING_UP ->
+                    "Server " + progress.node() + " is catching up; " + progress.slots() + " slots to go";
+                case PROPOSED -> "The change has been proposed";
+                case GOVERNS -> "The new membership is in effect";
+                case SETTLED -> "The new members hold all data";
             };
         }
 
@@ -125,7 +126,7 @@ final class MembersCommands implements Callable<Integer> {
         }
     }
 
-    @Command(name = "add", description = "Makes servers members that were started with --join.")
+    @Command(name = "add", description = "Adds servers that were started with --join as members.")
     static final class Add implements Callable<Integer> {
         @Mixin
         private Change change;
@@ -142,7 +143,7 @@ final class MembersCommands implements Callable<Integer> {
         }
     }
 
-    @Command(name = "remove", description = "Removes members for good, dead or alive.")
+    @Command(name = "remove", description = "Removes members permanently, whether or not they are running.")
     static final class Remove implements Callable<Integer> {
         @Mixin
         private Change change;
@@ -159,12 +160,12 @@ final class MembersCommands implements Callable<Integer> {
         }
     }
 
-    @Command(name = "replace", description = "Puts a server that was started with --join in the place of a member.")
+    @Command(name = "replace", description = "Replaces a member with a server that was started with --join.")
     static final class Replace implements Callable<Integer> {
         @Mixin
         private Change change;
 
-        @Parameters(index = "0", paramLabel = "OLD", description = "The member's id; it may be dead.")
+        @Parameters(index = "0", paramLabel = "OLD", description = "The id of the member to remove. It may be down.")
         private int removed;
 
         @Parameters(index = "1", paramLabel = "NEW", description = "The new server's id.")

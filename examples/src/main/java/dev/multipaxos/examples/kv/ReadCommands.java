@@ -11,8 +11,8 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** The commands that only ask. */
-@SuppressWarnings("NullAway.Init") // picocli fills the fields
+/** The read-only commands. */
+@SuppressWarnings("NullAway.Init") // picocli sets the fields.
 final class ReadCommands {
 
     private ReadCommands() {}
@@ -25,7 +25,9 @@ final class ReadCommands {
         @Parameters(index = "0", paramLabel = "KEY")
         private String key;
 
-        @Option(names = "--local", description = "Ask any one server; it may be behind, and needs no leader.")
+        @Option(
+                names = "--local",
+                description = "Read from any one server. This needs no leader, but the result may be stale.")
         private boolean local;
 
         @Spec
@@ -44,7 +46,8 @@ final class ReadCommands {
 
     @Command(
             name = "list",
-            description = "Prints the keys that begin with a prefix, in order, each with its value behind a tab.")
+            description =
+                    "Prints the keys that begin with a prefix, in order, each followed by a tab and its" + " value.")
     static final class ListKeys implements Callable<Integer> {
         @Mixin
         private Connection connection;
@@ -54,13 +57,18 @@ final class ReadCommands {
                 arity = "0..1",
                 defaultValue = "",
                 paramLabel = "PREFIX",
-                description = "All if absent.")
+                description = "The key prefix (default: all keys).")
         private String prefix;
 
-        @Option(names = "--limit", defaultValue = "100", description = "How many at most (default: ${DEFAULT-VALUE}).")
+        @Option(
+                names = "--limit",
+                defaultValue = "100",
+                description = "The maximum number of keys (default: ${DEFAULT-VALUE}).")
         private int limit;
 
-        @Option(names = "--local", description = "Ask any one server; it may be behind, and needs no leader.")
+        @Option(
+                names = "--local",
+                description = "Read from any one server. This needs no leader, but the result may be stale.")
         private boolean local;
 
         @Spec
@@ -79,7 +87,7 @@ final class ReadCommands {
                     int ask = Math.min(left, KvStateMachine.PAGE_ITEMS_MAX);
                     KvAnswer answer = connection.read(client, local, new KvCommand.Scan(prefix, after, ask));
                     if (!(answer instanceof KvAnswer.Page page)) {
-                        throw new IllegalStateException("an answer that no scan has: " + answer);
+                        throw new IllegalStateException("unexpected response to a scan: " + answer);
                     }
                     for (KvAnswer.Item item : page.items()) {
                         out.println(item.key() + "\t" + item.value());
@@ -90,7 +98,7 @@ final class ReadCommands {
                         return Kv.OK;
                     }
                     if (left == 0) {
-                        spec.commandLine().getErr().println("kv: there are more; --limit was " + limit);
+                        spec.commandLine().getErr().println("kv: there are more keys; --limit was " + limit);
                         return Kv.OK;
                     }
                 }
@@ -114,14 +122,14 @@ final class ReadCommands {
                 names = "--interval",
                 paramLabel = "MILLIS",
                 defaultValue = "1000",
-                description = "The longest pause between two questions (default: ${DEFAULT-VALUE}).")
+                description = "The maximum pause between two polls (default: ${DEFAULT-VALUE}).")
         private long intervalMillis;
 
         @Option(
                 names = "--changes",
                 paramLabel = "N",
                 defaultValue = "0",
-                description = "End after so many changes; 0 for never (default: ${DEFAULT-VALUE}).")
+                description = "Exit after N changes; 0 for never (default: ${DEFAULT-VALUE}).")
         private long changesMax;
 
         @Spec
@@ -133,7 +141,7 @@ final class ReadCommands {
                 throw new CommandFailed(
                         Kv.USAGE, "--interval " + intervalMillis + " must be at least " + PAUSE_MILLIS_MIN);
             }
-            long seen = -1; // neither a revision nor 0, which is an absent key: the first answer is always told
+            long seen = -1; // Neither a revision nor 0 (absent), so the first response is always printed.
             long changes = 0;
             long pauseMillis = PAUSE_MILLIS_MIN;
             boolean reachable = true;
@@ -154,7 +162,7 @@ final class ReadCommands {
                             throw e;
                         }
                         if (reachable) {
-                            spec.commandLine().getErr().println("kv: " + e.getMessage() + " (asking on)");
+                            spec.commandLine().getErr().println("kv: " + e.getMessage() + " (retrying)");
                         }
                         reachable = false;
                     }
@@ -175,7 +183,7 @@ final class ReadCommands {
         }
     }
 
-    @Command(name = "status", description = "Asks each of the servers who it is and what it holds.")
+    @Command(name = "status", description = "Prints each server's role and a summary of its content.")
     static final class Status implements Callable<Integer> {
         @Mixin
         private Connection connection;
@@ -192,7 +200,7 @@ final class ReadCommands {
                 try (PaxosClient<KvCommand, KvAnswer> client = connection.open(List.of(server))) {
                     KvAnswer answer = connection.read(client, true, new KvCommand.Status());
                     if (!(answer instanceof KvAnswer.ServerStatus status)) {
-                        throw new IllegalStateException("an answer that no status has: " + answer);
+                        throw new IllegalStateException("unexpected response to a status query: " + answer);
                     }
                     KvAnswer.Member member = status.member();
                     out.printf(

@@ -13,7 +13,7 @@ import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
 /** The commands that change the store. Each prints the revision of the change. */
-@SuppressWarnings("NullAway.Init") // picocli fills the fields
+@SuppressWarnings("NullAway.Init") // picocli sets the fields.
 final class WriteCommands {
 
     private WriteCommands() {}
@@ -34,10 +34,10 @@ final class WriteCommands {
                             : "nothing was changed: '" + key + "' is '" + conflict.value() + "' at revision "
                                     + conflict.revision());
         }
-        throw new IllegalStateException("an answer that no write has: " + answer);
+        throw new IllegalStateException("unexpected response to a write: " + answer);
     }
 
-    @Command(name = "put", description = "Sets a key, whatever it was.")
+    @Command(name = "put", description = "Sets a key unconditionally.")
     static final class Put implements Callable<Integer> {
         @Mixin
         private Connection connection;
@@ -96,7 +96,7 @@ final class WriteCommands {
 
     @Command(
             name = "cas",
-            description = "Sets a key if it is as expected: compare and set.",
+            description = "Sets a key if it is in the expected state (compare-and-set).",
             customSynopsis = {
                 "kv cas [OPTIONS] KEY EXPECTED NEW",
                 "kv cas [OPTIONS] --if-absent KEY NEW",
@@ -113,13 +113,17 @@ final class WriteCommands {
                 index = "1..*",
                 arity = "1..2",
                 paramLabel = "VALUE",
-                description = "The expected value and the new one; only the new one with an option.")
+                description = "The expected value and the new value. With --if-absent or --revision, only the new"
+                        + " value.")
         private List<String> values;
 
-        @Option(names = "--if-absent", description = "Only if there is no such key.")
+        @Option(names = "--if-absent", description = "Set the key only if it does not exist.")
         private boolean ifAbsent;
 
-        @Option(names = "--revision", paramLabel = "N", description = "Only if its last change was this one.")
+        @Option(
+                names = "--revision",
+                paramLabel = "N",
+                description = "Set the key only if its last change has this revision.")
         private @Nullable Long revision;
 
         @Spec
@@ -129,8 +133,7 @@ final class WriteCommands {
         public Integer call() {
             boolean byValue = !ifAbsent && revision == null;
             if (ifAbsent && revision != null) {
-                throw new ParameterException(
-                        spec.commandLine(), "--if-absent and --revision exclude each other: take one of them");
+                throw new ParameterException(spec.commandLine(), "--if-absent and --revision are mutually exclusive");
             }
             if (values.size() != (byValue ? 2 : 1)) {
                 throw new ParameterException(

@@ -3,9 +3,9 @@ package dev.multipaxos.examples.kv.demo;
 import dev.multipaxos.examples.kv.KvCommand;
 
 /**
- * Appends of words that occur once each: one that is lost or comes twice shows.
+ * A workload that appends unique words, so that a lost or duplicated write is detectable.
  *
- * @param size how many
+ * @param size the number of writes
  */
 public record Appends(int size) implements Workload {
     private static final int WORDS_PER_KEY = 64;

@@ -10,21 +10,21 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Where the servers of a program that starts some keep their data. */
+/** Creates and deletes the data directories of the servers that the examples start. */
 public final class DataDirectory {
 
     private DataDirectory() {}
 
-    /** {@return where this program was built, if it was started by {@code bin/kv}; else the working directory} */
+    /** {@return the project directory if the program was started by {@code bin/kv}, or else the working directory} */
     public static Path home() {
         return Path.of(System.getProperty("kv.home", "")).toAbsolutePath();
     }
 
     /**
-     * Makes a new directory.
+     * Creates a new directory.
      *
-     * @param parent where; null for {@code target} under {@link #home}
-     * @param prefix how its name begins
+     * @param parent the parent directory, or null for {@code target} under {@link #home}
+     * @param prefix the prefix of the directory's name
      * @return the directory
      */
     public static Path make(@Nullable Path parent, String prefix) {
@@ -33,15 +33,16 @@ public final class DataDirectory {
             return Files.createTempDirectory(Files.createDirectories(place), prefix);
         } catch (IOException e) {
             throw new CommandFailed(
-                    Kv.USAGE, "no directory can be made in " + place + " (" + e + "): name another with --dir");
+                    Kv.USAGE,
+                    "cannot create a directory in " + place + " (" + e + "); choose another location with --dir");
         }
     }
 
     /**
-     * Deletes a directory and all that is in it.
+     * Deletes a directory recursively.
      *
-     * @param directory which
-     * @throws IOException if that cannot be done
+     * @param directory the directory to delete
+     * @throws IOException if a file cannot be deleted
      */
     public static void delete(Path directory) throws IOException {
         List<Path> all;
