@@ -21,14 +21,14 @@ import org.jspecify.annotations.Nullable;
 import org.sqlite.Function;
 
 /**
- * The database of one member. Each slot of the log is one transaction of SQLite's, with the slot and the library's
- * entries in it, so that a crash takes back whole slots, which are executed again.
+ * The database of one member. Each log slot is one SQLite transaction, which also stores the slot number and the
+ * library's entries. A crash therefore rolls back only complete slots, which are then executed again.
  *
- * <p>All of it runs on the apply thread, {@link #close} excepted, which comes behind everything else.
+ * All methods run on the apply thread, except {@link #close}, which is called after all others.
  */
 final class SqlStateMachine implements DurableStateMachine<Request, Answer>, AutoCloseable {
 
-    private static final int FORMAT = 0; // of the library's own tables, in SQLite's user_version
+    private static final int FORMAT = 0; // the format of the library's own tables, stored in SQLite's user_version
 
     private final DatabaseFiles files;
     private final long checkpointNanos;
@@ -36,11 +36,11 @@ final class SqlStateMachine implements DurableStateMachine<Request, Answer>, Aut
     private final Recorder recorder = new Recorder();
 
     private @Nullable Parts parts; // null before open
-    private long slot; // the last one that was executed
-    private boolean writing; // the transaction of the next one has begun
-    private @Nullable String broken; // why this member's database cannot be believed any more
+    private long slot; // the last executed slot
+    private boolean writing; // whether the next slot's transaction has begun
+    private @Nullable String broken; // why this member's database can no longer be trusted
 
-    /** What belongs to the present file. */
+    /** The state that belongs to the current database file. */
     private static final class Parts {
         final Statements own;
         final Statements users;
@@ -79,9 +79,8 @@ final class SqlStateMachine implements DurableStateMachine<Request, Answer>, Aut
     }
 
     /**
-     * Makes one that is not open yet.
-     *
-     * @param checkpointNanos how often what was committed is brought to the disk
+     * Creates a state machine that is not open yet.
+     * @param checkpointNanos the interval at which committed slots are made durable
      */
     SqlStateMachine(Path directory, long checkpointNanos, Moments moments) {
         this.files = new DatabaseFiles(directory, moments);
@@ -104,8 +103,9 @@ final class SqlStateMachine implements DurableStateMachine<Request, Answer>, Aut
             parts = opened;
             long format = Connections.number(opened.own.get("PRAGMA user_version"));
             if (format > FORMAT) {
-                throw new IOException(file + " has format " + format + ", and this version of paxos-sql reads " + FORMAT
-                        + " at most: start this member with the later version again");
+                throw new IOException(
+                        file + " has format " + format + ", but this version of paxos-sql reads at most format "
+                                + FORMAT + ": restart this member with the later version");
             }
             slot = Connections.number(opened.own.get("SELECT slot FROM paxos_state"));
             try (ResultSet rows =
@@ -120,14 +120,14 @@ final class SqlStateMachine implements DurableStateMachine<Request, Answer>, Aut
         readers = new Readers(file);
         checkpoints = new Checkpoints(file, slot, checkpointNanos, readers, moments);
         checkpoints.checkpoint();
-        if (checkpoints.durableSlot() < slot) { // the journal lets go of what this slot stands for
+        if (checkpoints.durableSlot() < slot) { // The journal may be truncated up to the returned slot.
             throw new IOException(
-                    file + " cannot be forced to the disk; the log has the reason. Mend that, and start again");
+                    file + " cannot be synced to disk; see the log for the cause. Fix it and restart the member");
         }
         return slot == 0 ? LOST : slot;
     }
 
-    /** Makes a database and has it count. */
+    /** Creates a database file and makes it the current one. */
     private void create(Path file, long atSlot, List<Entry> entries, @Nullable InputStream content) throws IOException {
         try (Connection connection = Connections.loader(file)) {
             Connections.run(connection, "BEGIN");
@@ -149,7 +149,7 @@ final class SqlStateMachine implements DurableStateMachine<Request, Answer>, Aut
             Connections.run(connection, "COMMIT");
         } catch (SQLException e) {
             files.discard(file);
-            throw new IOException(file + " cannot be made: " + Connections.says(e), e);
+            throw new IOException(file + " cannot be created: " + Connections.says(e), e);
         } catch (IOException e) {
             files.discard(file);
             throw e;
@@ -199,7 +199,7 @@ final class SqlStateMachine implements DurableStateMachine<Request, Answer>, Aut
         return checkpoints().durableSlot();
     }
 
-    /** Brings what was committed to the disk now. */
+    /** Makes all committed slots durable now. */
     void checkpoint() {
         checkpoints().checkpoint();
     }
@@ -248,7 +248,7 @@ final class SqlStateMachine implements DurableStateMachine<Request, Answer>, Aut
         }
     }
 
-    /** Begins the transaction of a slot, unless it has begun. */
+    /** Begins the slot's transaction, unless it has already begun. */
     private void write(Parts current) throws SQLException {
         if (!writing) {
             current.own.run("BEGIN IMMEDIATE");
@@ -257,12 +257,12 @@ final class SqlStateMachine implements DurableStateMachine<Request, Answer>, Aut
     }
 
     /**
-     * What fails here fails on this member alone, so it is no answer: the node stops, and executes the slot again when
-     * it starts.
+     * An error here affects only this member, so it must not become the command's result. The node stops, and executes
+     * the slot again after a restart.
      */
     private IllegalStateException failed(SQLException e) {
         return new IllegalStateException(
-                "the database in " + files.directory() + " fails: " + Connections.says(e) + ". " + advice(e), e);
+                "the database in " + files.directory() + " failed: " + Connections.says(e) + ". " + advice(e), e);
     }
 
     /** Only a corrupt database is worth deleting. After any other error it may be the last good copy. */
@@ -276,21 +276,20 @@ final class SqlStateMachine implements DurableStateMachine<Request, Answer>, Aut
                 : "Check the disk's free space and permissions, and the machine's memory. Then start the member again";
     }
 
-    // ---- questions
+    // ---- queries
 
     /**
-     * What came of a transaction that was tried out.
-     *
-     * @param result what it told; null if it threw
-     * @param thrown what it threw, if it did
-     * @param commit what is to be written; null if there is nothing
+     * The outcome of a transaction's trial run.
+     * @param result the transaction's return value; null if it threw
+     * @param thrown the exception that it threw, if any
+     * @param commit the command to propose; null if there are no writes
      */
     record Rehearsed<T extends @Nullable Object>(
             @Nullable T result,
             @Nullable Throwable thrown,
             @Nullable Commit commit) {}
 
-    /** Tries a transaction out, and takes it back. */
+    /** Runs a transaction speculatively and rolls it back. */
     <T extends @Nullable Object> Rehearsed<T> rehearse(boolean readOnly, SqlTransaction<T, ?> transaction) {
         Parts current = parts();
         Rehearsal rehearsal = new Rehearsal(current.users, recorder, current.schema, current.effort, readOnly);
@@ -301,7 +300,7 @@ final class SqlStateMachine implements DurableStateMachine<Request, Answer>, Aut
         try {
             current.effort.limit();
             result = transaction.run(rehearsal);
-        } catch (Throwable e) { // it is its caller's affair, not this node's
+        } catch (Throwable e) { // The exception goes to the caller and must not stop this node.
             thrown = e;
         }
         rehearsal.end();
@@ -310,7 +309,7 @@ final class SqlStateMachine implements DurableStateMachine<Request, Answer>, Aut
         takeBack(current);
         if (thrown == null && failure != null) {
             thrown = new SqlException.Failed(
-                    "a statement has failed, and the transaction cannot take effect: " + failure, null);
+                    "the transaction cannot commit because a statement failed: " + failure, null);
         }
         if (thrown != null || changed.isEmpty()) {
             return new Rehearsed<>(result, thrown, null);
@@ -348,7 +347,7 @@ final class SqlStateMachine implements DurableStateMachine<Request, Answer>, Aut
 
     private void begin(Parts current) {
         if (writing) {
-            throw new IllegalStateException("a transaction cannot be tried out in the middle of a slot");
+            throw new IllegalStateException("a trial run cannot start in the middle of a slot");
         }
         try {
             current.own.run("BEGIN");
@@ -365,7 +364,7 @@ final class SqlStateMachine implements DurableStateMachine<Request, Answer>, Aut
         } catch (SQLException e) {
             if (!Connections.isRolledBackAlready(e)) {
                 broken = "a trial run in " + files.directory() + " could not be rolled back: " + Connections.says(e)
-                        + ". Nothing of it was committed. " + advice(e);
+                        + ". None of its changes were committed. " + advice(e);
                 throw new IllegalStateException(broken, e);
             }
         }
@@ -376,16 +375,16 @@ final class SqlStateMachine implements DurableStateMachine<Request, Answer>, Aut
         return query.hasRehearse()
                 ? Batches.rehearse(this, query.getRehearse())
                 : Answer.newBuilder()
-                        .setRefused("this is a command, and no question")
+                        .setRefused("a command was sent as a query")
                         .build();
     }
 
-    /** {@return a connection that sees what was executed up to now; whoever gets it must close it} */
+    /** {@return a connection that sees all slots executed so far} The caller must close it. */
     Readers.Reader reader() {
         try {
             return readers().begin();
         } catch (SQLException e) {
-            throw new SqlException.Failed("nobody can read now: " + Connections.says(e), e);
+            throw new SqlException.Failed("cannot begin a read: " + Connections.says(e), e);
         }
     }
 
@@ -421,7 +420,7 @@ final class SqlStateMachine implements DurableStateMachine<Request, Answer>, Aut
         files.removeOld();
     }
 
-    // ---- the end
+    // ---- shutdown
 
     @Override
     public void close() {

@@ -5,19 +5,21 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * A statement as somebody wrote it, cut into words as SQLite cuts it: comments, quoted names and texts are seen for
- * what they are.
+ * A SQL statement's original text and its tokens. Like SQLite's tokenizer, it recognizes comments, quoted names and
+ * string literals.
  */
 record SqlText(String text, List<Token> tokens) {
 
     enum Kind {
         /** A keyword, or a name without quotes. */
         WORD,
-        /** A name in {@code "double"} or {@code `back`} quotes or in {@code [brackets]}; without them here. */
+        /**
+         * A name in {@code "double"} or {@code `back`} quotes or in {@code [brackets]}. The token omits the delimiters.
+         */
         QUOTED,
-        /** A text in single quotes; without them here. */
+        /** A string literal in single quotes. The token omits the quotes. */
         TEXT,
-        /** A number, an operator, a parenthesis, a parameter. */
+        /** A number, operator, parenthesis or parameter. */
         OTHER
     }
 
@@ -33,13 +35,13 @@ record SqlText(String text, List<Token> tokens) {
             return kind == Kind.OTHER && text.equals(sign);
         }
 
-        /** {@return whether this may be a name; SQLite takes some texts for names, too} */
+        /** {@return whether this may be a name} In some positions SQLite also accepts a string literal as a name. */
         boolean isName() {
             return kind != Kind.OTHER;
         }
     }
 
-    /** Reads one statement after the other. */
+    /** Splits a script into statements. */
     private static final class Scanner {
         private final String script;
         private int at;
@@ -71,7 +73,7 @@ record SqlText(String text, List<Token> tokens) {
             return statements;
         }
 
-        /** {@return whether anything follows but blanks and comments} */
+        /** {@return whether a token follows the whitespace and comments} */
         private boolean skipBlanks() {
             while (at < script.length()) {
                 char c = script.charAt(at);
@@ -107,7 +109,7 @@ record SqlText(String text, List<Token> tokens) {
             };
         }
 
-        /** A quote inside is written twice. */
+        /** Reads a quoted token, in which a quote character is escaped by doubling it. */
         private String quoted(char quote) {
             StringBuilder text = new StringBuilder();
             for (at++; at < script.length(); at++) {
@@ -148,7 +150,7 @@ record SqlText(String text, List<Token> tokens) {
         return tokens.get(0).kind() == Kind.WORD ? tokens.get(0).text().toUpperCase(Locale.ROOT) : "";
     }
 
-    /** {@return whether these keywords follow each other somewhere} */
+    /** {@return whether the statement contains these keywords consecutively} */
     boolean has(String... words) {
         for (int from = 0; from + words.length <= tokens.size(); from++) {
             int same = 0;
@@ -163,8 +165,8 @@ record SqlText(String text, List<Token> tokens) {
     }
 
     /**
-     * {@return the statement without comments and with one blank between words: equal for what means the same to
-     * SQLite}
+     * {@return the statement without comments and with one space between tokens} Statements with the same normal form
+     * mean the same to SQLite.
      */
     String normal() {
         StringBuilder normal = new StringBuilder();
@@ -180,7 +182,7 @@ record SqlText(String text, List<Token> tokens) {
         return normal.toString();
     }
 
-    /** {@return a name that SQLite takes for nothing else} */
+    /** {@return the name as a quoted identifier} */
     static String quoted(String name) {
         return '"' + name.replace("\"", "\"\"") + '"';
     }

@@ -6,7 +6,7 @@ import java.sql.SQLException;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
-/** Statements that a connection has prepared, the last ones used: preparing one takes longer than running it. */
+/** An LRU cache of a connection's prepared statements. Preparing a statement takes longer than running it. */
 final class Statements {
     private static final int KEPT = 256;
 
@@ -54,7 +54,7 @@ final class Statements {
         }
     }
 
-    /** The schema has changed, and with it what a statement's columns are. */
+    /** Clears the cache after a schema change, which may have changed a statement's columns. */
     void clear() throws SQLException {
         for (PreparedStatement statement : prepared.values()) {
             statement.close();

@@ -8,15 +8,15 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
- * A table of the application's.
- *
- * @param index its number in the schema
- * @param name its name, as it was written first
- * @param columns the names of the columns that are stored, in their order
- * @param key which of them are the primary key, in its order
- * @param hasNumberKey whether that is one whole number
- * @param isSequenced whether it gives keys by AUTOINCREMENT, none of them twice
- * @param followers the numbers of the tables that change by themselves when a row here goes, itself perhaps
+ * An application table.
+ * @param index the table's index in the schema
+ * @param name the name as originally written
+ * @param columns the names of the stored columns, in order
+ * @param key the indexes of the primary key's columns, in key order
+ * @param hasNumberKey whether the primary key is a single integer
+ * @param isSequenced whether the table assigns keys by AUTOINCREMENT, which never reuses a key
+ * @param followers the indexes of the tables that change automatically when a row of this table is deleted; may include
+ *     this table
  * @param cascades the followers that lose rows by ON DELETE CASCADE
  */
 record Table(
@@ -38,7 +38,9 @@ record Table(
         return "SELECT " + list(columns) + " FROM " + quoted() + whereKey();
     }
 
-    /** {@return a query for some rows, in the order of their keys; from a given key on, if that is a number} */
+    /**
+     * {@return a query for a limited number of rows in key order} If the key is a number, the query takes a start key.
+     */
     String selectFrom(int rows) {
         String from = hasNumberKey() ? " WHERE " + SqlText.quoted(columns.get(key.get(0))) + ">=?" : "";
         return "SELECT " + list(columns) + " FROM " + quoted() + from + orderByKey() + " LIMIT " + rows;
@@ -61,7 +63,7 @@ record Table(
     }
 
     String insert() {
-        // A constraint with a resolution of its own, ON CONFLICT REPLACE for instance, has had it in the rehearsal.
+        // A constraint's own conflict resolution, such as ON CONFLICT REPLACE, was already applied in the trial run.
         return "INSERT OR ABORT INTO " + quoted() + "(" + list(columns) + ") VALUES(" + "?,".repeat(columns.size() - 1)
                 + "?)";
     }
@@ -85,7 +87,7 @@ record Table(
                         .collect(Collectors.joining(" AND "));
     }
 
-    /** {@return temporary triggers that report each row that changes to a {@link Recorder}} */
+    /** {@return temporary triggers that report each changed row to a {@link Recorder}} */
     List<String> triggers() {
         List<String> triggers = new ArrayList<>();
         for (Recorder.Change change : Recorder.Change.values()) {
@@ -129,7 +131,7 @@ record Table(
         return columns.stream().map(SqlText::quoted).collect(Collectors.joining(","));
     }
 
-    /** {@return which columns differ} */
+    /** {@return the indexes of the columns that differ} */
     static List<Integer> differences(List<Cell> before, List<Cell> after) {
         return IntStream.range(0, before.size())
                 .filter(i -> !before.get(i).equals(after.get(i)))
@@ -137,7 +139,7 @@ record Table(
                 .toList();
     }
 
-    /** {@return a row for people: the table's name and the key} */
+    /** {@return a human-readable description of a row, with its key and the table name} */
     String describe(Row rowKey) {
         return "the row "
                 + rowKey.getCellsList().stream()

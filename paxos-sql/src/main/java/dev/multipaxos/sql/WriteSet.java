@@ -11,21 +11,20 @@ import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 
-/** Makes a command of the rows that a rehearsal has changed. */
+/** Builds a command from the rows that a trial run changed. */
 final class WriteSet {
 
-    /** A row, by its table and key. */
+    /** Identifies a row by its table and key. */
     private record Place(int table, List<Cell> key) {}
 
     private WriteSet() {}
 
     /**
-     * Makes the command.
-     *
-     * @param slot the last slot whose effects the rehearsal saw
-     * @param changed the rows that it changed, in that order; steps that are merged would break unique values that two
-     *     rows exchange
-     * @param reliedOn the numbers of the tables that it relied on
+     * Builds the command.
+     * @param slot the last slot whose effects the trial run saw
+     * @param changed the changed rows, in order of change; merging steps would violate a unique constraint when two
+     *     rows swap values
+     * @param reliedOn the indexes of the tables that the transaction relied on
      * @return the command
      * @throws SqlException.Refused if a row has no key
      */
@@ -58,8 +57,8 @@ final class WriteSet {
     }
 
     /**
-     * REPLACE removes a row and inserts it again. Its children would be without a parent between these two steps, so
-     * they become one that updates the row.
+     * REPLACE deletes a row and inserts it again. Its child rows would have no parent between these two steps, so the
+     * steps are joined into one update.
      */
     private static List<ChangedRow> joined(Schema schema, List<ChangedRow> changed) {
         List<ChangedRow> joined = new ArrayList<>();
@@ -74,12 +73,12 @@ final class WriteSet {
     }
 
     /**
-     * {@return which of the last rows, all of them removed, has the key of the one that is inserted now; -1 if none
-     * has}
+     * {@return the index of the deletion, among the trailing deletions in {@code rows}, that has the inserted row's
+     * key; -1 if there is none}
      */
     private static int removed(Table table, ChangedRow inserted, List<ChangedRow> rows) {
         if (!table.followers().isEmpty()) {
-            return -1; // its children went with it
+            return -1; // The deletion also affected the row's children.
         }
         List<Cell> key = table.keyOf(inserted.after());
         for (int i = rows.size() - 1; i >= 0; i--) {
@@ -108,7 +107,7 @@ final class WriteSet {
         List<Cell> key = table.keyOf(row.after());
         if (key.contains(Cells.NULL)) {
             throw new SqlException.Refused("a row of " + table.name()
-                    + " has NULL in its primary key, so that nobody could find it again: declare the key NOT NULL");
+                    + " has NULL in its primary key, so it cannot be identified: declare the key NOT NULL");
         }
         touched.add(new Place(table.index(), key));
         if (row.before().isEmpty()) {

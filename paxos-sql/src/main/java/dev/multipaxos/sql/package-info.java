@@ -1,4 +1,4 @@
-/** A replicated SQL database; {@code docs/guide/sql.md} explains it. */
+/** A replicated SQL database. See {@code docs/guide/sql.md}. */
 @NullMarked
 package dev.multipaxos.sql;
 

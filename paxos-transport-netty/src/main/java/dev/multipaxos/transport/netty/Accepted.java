@@ -33,7 +33,7 @@ final class Accepted extends ChannelInitializer<Channel> {
     private final int frameBytesMax;
     private final Complaints complaints;
     private final @Nullable Certificates certificates; // null if TLS is off
-    private final @Nullable Authorizer authorizer; // null if clients may do everything
+    private final @Nullable Authorizer authorizer; // null if clients are unrestricted
     private final IntConsumer onPeerAdmitted;
 
     private final Set<Channel> open = ConcurrentHashMap.newKeySet();
@@ -72,7 +72,7 @@ final class Accepted extends ChannelInitializer<Channel> {
             complain(
                     channel,
                     "",
-                    "more than " + GREETING_MAX + " connections wait to be admitted; the newest is closed");
+                    "more than " + GREETING_MAX + " connections are waiting for their handshake; closed the newest");
             channel.close();
         } else {
             new AcceptedConnection(this, channel, options, receiver, frameBytesMax)
@@ -107,14 +107,14 @@ final class Accepted extends ChannelInitializer<Channel> {
     String plainProblem() {
         return certificates == null || certificates.plainToo()
                 ? null
-                : "this port speaks TLS, and the connection comes without: whoever dials needs a certificate"
-                        + " (NettyTransport.tls, PaxosClient.Builder.tls)";
+                : "this port requires TLS, but the connection is plaintext: the connecting side needs"
+                        + " a certificate (NettyTransport.tls, PaxosClient.Builder.tls)";
     }
 
     /** {@return the refusal message for a client that exceeds the client limit} */
     String clientsFull() {
-        return "this node serves " + options.clientConnectionsMax()
-                + " clients already (option clientConnectionsMax): try another member, or later";
+        return "this node already serves " + options.clientConnectionsMax()
+                + " clients (option clientConnectionsMax): try another member, or try again later";
     }
 
     /** {@return the client identity that is passed to the receiver with each of the client's frames} */
@@ -127,7 +127,9 @@ final class Accepted extends ChannelInitializer<Channel> {
         return clients.get(id);
     }
 
-    /** Unregisters a client so that nothing more is queued for it. Returns its connection, or null if unknown. */
+    /**
+     * Unregisters a client so that no more frames are queued for it. Returns its connection, or null if it is unknown.
+     */
     @Nullable
     AcceptedConnection forgetClient(long id) {
         return clients.remove(id);

@@ -64,7 +64,7 @@ final class AcceptedConnection extends Connection {
             sender = new Accepted.Sender(verdict.node(), kind);
             accepted.admitPeer(sender, this);
         } else if (kind != Frame.HELLO) {
-            throw new FrameException("greeted as a client that sends what only nodes send");
+            throw new FrameException("identified as a client, but sent a hello that only nodes may send");
         } else {
             client = accepted.admitClient(this);
             if (client == 0) {
@@ -119,7 +119,7 @@ final class AcceptedConnection extends Connection {
 
     @Override
     void onRefused(String reason) {
-        accepted.complainOfRefusal(channel, remote(), "closes its connection", reason);
+        accepted.complainOfRefusal(channel, remote(), "closed its connection", reason);
     }
 
     @Override

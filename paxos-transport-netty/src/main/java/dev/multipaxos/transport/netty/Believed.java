@@ -12,7 +12,10 @@ import javax.net.ssl.TrustManagerFactory;
 import javax.net.ssl.X509ExtendedTrustManager;
 import org.jspecify.annotations.Nullable;
 
-/** Believes the certificates of some authorities, as Java does, and says whose certificate it does not believe. */
+/**
+ * Trusts the certificates of the given CAs by delegating to the JDK's trust manager, and adds the subject and issuer to
+ * the message when a certificate is not trusted.
+ */
 final class Believed extends X509ExtendedTrustManager {
 
     private final X509ExtendedTrustManager javas;
@@ -29,16 +32,16 @@ final class Believed extends X509ExtendedTrustManager {
     }
 
     /**
-     * Judges a member's own certificate as others do that believe the same authorities.
-     *
-     * @param chain the certificate, and those between it and the authority
-     * @return why they refuse it; null if they do not
+     * Validates a member's own certificate as a peer with the same trusted CAs would.
+     * @param chain the certificate, followed by any intermediate certificates
+     * @return why such a peer would reject the certificate; null if it would accept it
      */
     @Nullable
     String flaw(List<X509Certificate> chain) {
         X509Certificate[] shown = chain.toArray(X509Certificate[]::new);
         try {
-            checkClientTrusted(shown, "UNKNOWN"); // as TLS 1.3 has it, where the suite does not tell
+            // TLS 1.3 passes this type, because its cipher suites do not specify one.
+            checkClientTrusted(shown, "UNKNOWN");
             checkServerTrusted(shown, "UNKNOWN");
             return null;
         } catch (CertificateException e) {
@@ -46,20 +49,20 @@ final class Believed extends X509ExtendedTrustManager {
         }
     }
 
-    /** A check of Java's. */
+    /** A call to the JDK's trust manager. */
     private interface Check {
         void run() throws CertificateException;
     }
 
-    /** A certificate that is not believed; the message says whose and why. */
+    /** Reports an untrusted certificate. The message gives its subject, its issuer and the reason. */
     static final class Unbelieved extends CertificateException {
         private static final long serialVersionUID = 1;
 
         Unbelieved(X509Certificate certificate, CertificateException why) {
             super(
-                    "the certificate of " + CertificateNames.subject(certificate) + ", signed by "
-                            + CertificateNames.issuer(certificate) + ", is not believed: " + TlsTrouble.why(why),
-                    why.getCause()); // by which Java chooses what to tell the other side
+                    "the certificate of " + CertificateNames.subject(certificate) + ", issued by "
+                            + CertificateNames.issuer(certificate) + ", is not trusted: " + TlsTrouble.why(why),
+                    why.getCause()); // The JDK selects the TLS alert for the peer by this cause.
         }
     }
 
@@ -101,7 +104,10 @@ final class Believed extends X509ExtendedTrustManager {
         naming(chain, () -> javas.checkServerTrusted(chain, type, engine));
     }
 
-    /** Names none, or others would show no certificate rather than one that is refused by its name. */
+    /**
+     * Returns no issuers. Otherwise a peer with another issuer would present no certificate at all, and the error could
+     * not name the rejected certificate.
+     */
     @Override
     public X509Certificate[] getAcceptedIssuers() {
         return new X509Certificate[0];

@@ -42,6 +42,6 @@ final class CallRoom {
     /** {@return the limits and their current usage} */
     @Override
     public String toString() {
-        return calls.get() + " of " + callsMax + " calls and " + bytes.get() + " of " + bytesMax + " bytes are open";
+        return calls.get() + " of " + callsMax + " calls and " + bytes.get() + " of " + bytesMax + " bytes are pending";
     }
 }

@@ -19,17 +19,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Completes the futures of a client's calls, and so runs what the application has chained to them. The event loop does that itself, as
- * every hand-over would cost more than all the rest; while it does, others may touch the calls. One thread watches: if a callback does
- * not come back, since it waits for something, it ends the calls whose deadline passes, and lets another thread go on with the callbacks
- * ({@code docs/decisions/0031}).
+ * Completes the futures of a client's calls, which runs the application's callbacks. The event loop does this itself,
+ * because a handoff to another thread would cost more than all the other work. While it runs callbacks, other threads
+ * may access the calls. A watchdog thread handles a callback that blocks: it fails the calls whose deadline passes, and
+ * starts another thread to run the remaining callbacks ({@code docs/decisions/0031}).
  */
 final class Callbacks {
     private static final Logger LOG = LoggerFactory.getLogger(Callbacks.class);
 
-    /** A call that has ended. */
+    /** A finished call whose future has yet to be completed. */
     interface Ended {
-        /** Completes its future, and so runs what is chained to that. */
+        /** Completes the call's future, which runs the callbacks chained to it. */
         void tell();
     }
 
@@ -40,23 +40,22 @@ final class Callbacks {
     private final BooleanSupplier anyOpen;
     private final Runnable expire;
 
-    /** Held by who may touch the client's calls: by the event loop, but for the time in which it runs callbacks. */
+    /** Guards the client's calls. The event loop holds this lock except while it runs callbacks. */
     private final ReentrantLock calls = new ReentrantLock();
 
     private final Queue<Ended> ended = new ConcurrentLinkedQueue<>();
     private final AtomicLong taken = new AtomicLong();
     private final AtomicBoolean watched = new AtomicBoolean();
     private final ThreadPoolExecutor threads;
-    private final List<Thread> made = new CopyOnWriteArrayList<>(); // for them
+    private final List<Thread> made = new CopyOnWriteArrayList<>(); // the threads created for that pool
     private volatile @Nullable Thread loopThread;
     private volatile boolean finished;
 
     /**
-     * Begins with none.
-     *
-     * @param loop the client's
-     * @param anyOpen whether calls are open; any thread
-     * @param expire ends the calls whose deadline has passed; by who holds the calls
+     * Creates an instance with no pending callbacks.
+     * @param loop the client's event loop
+     * @param anyOpen returns whether any call is pending; may be called from any thread
+     * @param expire fails the calls whose deadline has passed; called with the {@code calls} lock held
      */
     Callbacks(EventLoop loop, BooleanSupplier anyOpen, Runnable expire) {
         this.loop = loop;
@@ -83,18 +82,21 @@ final class Callbacks {
         return loop.inEventLoop() || made.contains(Thread.currentThread());
     }
 
-    /** The loop has the calls from now on. Its first act. */
+    /** Acquires the {@code calls} lock for the event loop. This must be the loop's first action. */
     void begin() {
         calls.lock();
         loopThread = Thread.currentThread();
     }
 
-    /** A call has ended. By who holds the calls. */
+    /** Queues a finished call. The caller must hold the {@code calls} lock. */
     void add(Ended call) {
         ended.add(call);
     }
 
-    /** Runs the callbacks of what has ended. The loop's last act in whatever it does: the calls may be others when it returns. */
+    /**
+     * Runs the callbacks of the finished calls. This must be the last action of an event loop task, because other
+     * threads may change the pending calls in the meantime.
+     */
     void run() {
         if (!ended.isEmpty()) {
             calls.unlock();
@@ -106,14 +108,14 @@ final class Callbacks {
         }
     }
 
-    /** Runs them on this thread, beside the loop. */
+    /** Runs the queued callbacks on the current thread, possibly concurrently with the event loop. */
     void serve() {
         boolean interrupted = Thread.interrupted(); // the thread that closes the client keeps its own flag
         for (Ended call = ended.poll(); call != null; call = ended.poll()) {
-            taken.lazySet(taken.get() + 1); // whoever else counts at the same time changes it too
+            taken.lazySet(taken.get() + 1); // A lost update is harmless, because the watchdog only checks for a change.
             try {
                 call.tell();
-            } catch (Throwable thrown) { // by a codec, for instance
+            } catch (Throwable thrown) { // for example from a codec
                 LOG.warn("a callback threw", thrown);
             }
             Thread.interrupted(); // a flag that one callback leaves set must not fail the next one
@@ -123,14 +125,17 @@ final class Callbacks {
         }
     }
 
-    /** Calls are open: somebody must see to their deadlines even if the loop cannot. Any thread. */
+    /**
+     * Starts the watchdog, which enforces the deadlines of pending calls even if the event loop is blocked. May be
+     * called from any thread.
+     */
     void watch() {
         if (!watched.get() && watched.compareAndSet(false, true) && !begins(this::look)) {
             watched.set(false);
         }
     }
 
-    /** {@return whether a thread does it; the machine may have no room for another one} */
+    /** {@return whether a thread accepted the task} The machine may be unable to create another thread. */
     private boolean begins(Runnable work) {
         try {
             threads.execute(work);
@@ -160,7 +165,10 @@ final class Callbacks {
         }
     }
 
-    /** Ends calls if the loop is in a callback; else it does so itself. Any thread but the loop's. */
+    /**
+     * Runs a task that fails calls, but only if the event loop is in a callback; otherwise the loop fails them itself.
+     * Must not be called from the event loop.
+     */
     void endInPlaceOfLoop(Runnable end) {
         if (calls.tryLock()) {
             try {
@@ -172,13 +180,12 @@ final class Callbacks {
     }
 
     /**
-     * Waits for the end of the loop and of these threads. None of them.
-     *
-     * @param endLoop ends the loop and waits for that
+     * Waits for the event loop and the callback threads to terminate. Must not be called from any of these threads.
+     * @param endLoop shuts down the event loop and waits for its termination
      */
     void close(Runnable endLoop) {
         LoopEnd end = new LoopEnd();
-        Thread closing = new Thread(endLoop, "paxos-client-close"); // which may never come back from that
+        Thread closing = new Thread(endLoop, "paxos-client-close"); // endLoop may never return
         closing.setDaemon(true);
         closing.start();
         end.await(closing, Objects.requireNonNullElse(loopThread, closing));

@@ -17,13 +17,13 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Whom a certificate names in one cluster, by URIs among its subject alternative names. A node that has a certificate
- * may also come as a client, as it does before it joins; a client is never a node.
- *
+ * The identities that a certificate has in one cluster, taken from the URIs among its subject alternative names. A
+ * node's certificate also authenticates a client, which a node needs before it joins. A client's certificate never
+ * authenticates a node.
  * @param cluster the name of the cluster
- * @param nodes the ids of the nodes that it names there
- * @param clients the clients that it names there
- * @param all everything that it names, for people
+ * @param nodes the node ids that the certificate has in that cluster
+ * @param clients the client names that the certificate has in that cluster
+ * @param all all subject alternative names, for messages
  */
 record CertificateNames(String cluster, Set<Integer> nodes, Set<String> clients, String all) {
 
@@ -32,7 +32,7 @@ record CertificateNames(String cluster, Set<Integer> nodes, Set<String> clients,
 
     private static final int URI = 6;
 
-    /** {@return whom a certificate names in a cluster} */
+    /** {@return the identities that a certificate has in a cluster} */
     static CertificateNames of(X509Certificate certificate, String cluster) {
         Set<Integer> nodes = new TreeSet<>();
         Set<String> clients = new TreeSet<>();
@@ -49,11 +49,10 @@ record CertificateNames(String cluster, Set<Integer> nodes, Set<String> clients,
     }
 
     /**
-     * Reads an own certificate.
-     *
-     * @param file where it came from, for the message
-     * @return whom it names
-     * @throws IOException if it names nobody, or somebody in several clusters
+     * Reads the identities in this process's own certificate.
+     * @param file the certificate's file, for the error message
+     * @return the identities
+     * @throws IOException if the certificate has no identity, or has identities in several clusters
      */
     static CertificateNames own(X509Certificate certificate, Path file) throws IOException {
         Set<String> clusters = new TreeSet<>();
@@ -61,13 +60,13 @@ record CertificateNames(String cluster, Set<Integer> nodes, Set<String> clients,
         if (clusters.size() != 1) {
             throw new IOException("the certificate of " + subject(certificate) + " in " + file + " names "
                     + (clusters.isEmpty() ? "no node and no client" : "several clusters, " + clusters)
-                    + ". Among its subject alternative names there must be a URI multipaxos://CLUSTER/node/ID, or"
-                    + " multipaxos://CLUSTER/client/NAME; there are " + text(certificate));
+                    + ". Its subject alternative names must include a URI multipaxos://CLUSTER/node/ID or"
+                    + " multipaxos://CLUSTER/client/NAME; found: " + text(certificate));
         }
         return of(certificate, clusters.iterator().next());
     }
 
-    /** {@return the subject of a certificate, safe for the log} Whoever created the certificate chose the text. */
+    /** {@return the subject of a certificate, safe for the log} The certificate's creator controls the text. */
     static String subject(X509Certificate certificate) {
         return PeerText.oneLine(certificate.getSubjectX500Principal().toString());
     }
@@ -105,37 +104,43 @@ record CertificateNames(String cluster, Set<Integer> nodes, Set<String> clients,
             Collection<List<?>> found = certificate.getSubjectAlternativeNames();
             return found == null ? List.of() : found;
         } catch (CertificateParsingException e) {
-            return List.of(); // then it names nobody
+            return List.of(); // Such a certificate has no identity.
         }
     }
 
-    /** {@return why nobody with this certificate is let in, for both sides; null if somebody is} */
+    /**
+     * {@return why this certificate admits neither a node nor a client; null if it admits one} Both sides see the
+     * message.
+     */
     @Nullable
     String stranger() {
         return nodes.isEmpty() && clients.isEmpty()
-                ? "a certificate for " + all + " names nobody of cluster " + cluster
-                        + ": it takes the URI multipaxos://" + cluster
-                        + "/node/ID or /client/NAME among its subject alternative names"
+                ? "a certificate for " + all + " names no node or client of cluster " + cluster
+                        + ": its subject alternative names must include the URI multipaxos://" + cluster
+                        + "/node/ID or /client/NAME"
                 : null;
     }
 
-    /** {@return why this is the certificate of no node, for both sides; null if it is that of one} */
+    /** {@return why this is not a node's certificate; null if it is} Both sides see the message. */
     @Nullable
     String noNode() {
         return nodes.isEmpty() ? "a certificate for " + all + " names no node of cluster " + cluster : null;
     }
 
-    /** {@return why this is not the certificate of a node, for both sides; null if it is} */
+    /** {@return why this is not the given node's certificate; null if it is} Both sides see the message. */
     @Nullable
     String problem(int node) {
         return nodes.contains(node)
                 ? null
-                : "a certificate for " + all + " is not that of node " + node + " of cluster " + cluster
-                        + ", which has the URI multipaxos://" + cluster + "/node/" + node
+                : "a certificate for " + all + " does not identify node " + node + " of cluster " + cluster
+                        + ": that requires the URI multipaxos://" + cluster + "/node/" + node
                         + " among its subject alternative names";
     }
 
-    /** {@return the client's name; a node that comes as a client is {@code node/ID}, which no client can be called} */
+    /**
+     * {@return the client's name} A node that connects as a client is named {@code node/ID}, which is not a valid name
+     * for any other client.
+     */
     String client() {
         return clients.isEmpty()
                 ? "node/" + nodes.iterator().next()

@@ -21,16 +21,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The certificates of a node or client: makes TLS with them, tells whom those of others name, and reads the files again
- * when they have changed. A connection keeps what it began with.
+ * The certificates of a node or client. This class creates TLS handlers, extracts the identities from peer
+ * certificates, and reloads the files when they change. An existing connection keeps the certificates that it started
+ * with.
  *
- * <p>Thread-safe. Only one thread looks at the files.
+ * Thread-safe. Only one thread polls the files.
  */
 final class Certificates implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(Certificates.class);
 
-    /** Whoever does not read the end of a connection is not waited for longer. */
+    /** The maximum wait for the TLS close notification to be flushed to a peer that does not read it. */
     private static final long LAST_WORDS_MILLIS_MAX = 500;
 
     private final Tls settings;
@@ -40,19 +41,18 @@ final class Certificates implements AutoCloseable {
     private volatile CertificateStatus status;
     private volatile @Nullable ReconnectProbe probe; // null for a client
 
-    // Whoever looks at the files has these.
+    // The following fields are owned by the thread that polls the files.
     private List<byte[]> contents;
-    private String trouble = ""; // of the last look
-    private boolean startedWithFlaw; // files that are reloaded later are rejected if they have one
+    private String trouble = ""; // the error of the last poll
+    private boolean startedWithFlaw; // Only the initial files can be flawed; a reload rejects flawed files.
     private IntSupplier node = () -> 0;
-    private String told = ""; // what trouble was logged last
+    private String told = ""; // the last error that was logged
 
     /**
      * Reads the files.
-     *
-     * @param settings where they are
-     * @param threadNames how the threads are called that do what takes long
-     * @throws IOException if they make no sense; the message names the file, and says what to do
+     * @param settings the TLS configuration, which names the files
+     * @param threadNames the name for the threads that do the slow TLS work
+     * @throws IOException if a file is invalid; the message names the file and the remedy
      */
     Certificates(Tls settings, String threadNames) throws IOException {
         this.settings = settings;
@@ -80,7 +80,7 @@ final class Certificates implements AutoCloseable {
         return status;
     }
 
-    /** An expired certificate is no problem of the files: the node sees that from the dates. */
+    /** Expiry is not reported as a problem of the files, because the node detects it from the dates. */
     private void publishStatus() {
         List<CertificateStatus.Certificate> certificates = validity(inUse, settings.files());
         long now = System.currentTimeMillis();
@@ -110,30 +110,32 @@ final class Certificates implements AutoCloseable {
             try {
                 read.add(Files.readAllBytes(file));
             } catch (IOException e) {
-                throw new IOException("the file " + file + ", which TLS needs, cannot be read: " + e, e);
+                throw new IOException("cannot read the TLS file " + file + ": " + e, e);
             }
         }
         return read;
     }
 
     /**
-     * Says what is wrong with the certificates, and looks at the files now and then from now on.
-     *
-     * @param self tells this node's id; 0 for a client, or while it is not known yet
+     * Logs any problem with the certificates, and starts polling the files periodically.
+     * @param self supplies this node's id; 0 for a client, or while the id is unknown
      */
     void begin(IntSupplier self) {
         node = self;
         String flaw = flaw(inUse);
         if (flaw != null) {
             startedWithFlaw = true;
-            LOG.warn("others will refuse this side: {}. Correct {}, which are read again by themselves", flaw, files());
+            LOG.warn(
+                    "peers will reject this certificate: {}. Correct {}; the files are reloaded" + " automatically",
+                    flaw,
+                    files());
         }
         publishStatus();
         warnings.look(inUse.credentials(), files());
         threads.repeat(this::look, settings.checkEvery());
     }
 
-    /** {@return why others refuse a certificate of this side; null if they do not} */
+    /** {@return why peers would reject this process's certificate; null if they would accept it} */
     private @Nullable String flaw(InUse read) {
         int own = node.getAsInt();
         String problem = own == 0 ? null : read.names().problem(own);
@@ -151,11 +153,11 @@ final class Certificates implements AutoCloseable {
             told = "";
         } catch (IOException
                 | RuntimeException
-                | LinkageError e) { // a jar may have been replaced; look again all the same
+                | LinkageError e) { // A jar may have been replaced. Polling must continue regardless.
             String now = PeerText.oneLine(String.valueOf(e.getMessage()));
-            if (now.equals(trouble) && !now.equals(told)) { // the first time a file may have been half written
+            if (now.equals(trouble) && !now.equals(told)) { // On the first failure, a file may be only partly written.
                 told = now;
-                LOG.warn("the files for TLS have changed and are not used, the former certificate is: {}", now);
+                LOG.warn("the TLS files changed but cannot be used; keeping the previous certificate: {}", now);
             }
             trouble = now;
         }
@@ -174,13 +176,14 @@ final class Certificates implements AutoCloseable {
         }
         InUse renewed = InUse.of(settings.files(), now);
         if (!renewed.names().cluster().equals(inUse.names().cluster())) {
-            throw new IOException(settings.files().certificateFile() + ": it is for cluster "
-                    + renewed.names().cluster() + ", and this side belongs to "
-                    + inUse.names().cluster() + ". If that was wrong, start this side again");
+            throw new IOException(settings.files().certificateFile() + ": the certificate is for cluster "
+                    + renewed.names().cluster() + ", but this process belongs to "
+                    + inUse.names().cluster() + ". If the previous cluster name was wrong, restart this process");
         }
         String flaw = flaw(renewed);
         if (flaw != null) {
-            throw new IOException(settings.files().certificateFile() + ": others would refuse it, as " + flaw);
+            throw new IOException(
+                    settings.files().certificateFile() + ": peers would reject the certificate, because " + flaw);
         }
         inUse = renewed;
         contents = now;
@@ -196,22 +199,22 @@ final class Certificates implements AutoCloseable {
                 own().getNotAfter().toInstant());
     }
 
-    /** {@return whether connections without TLS are taken and made, too} */
+    /** {@return whether plaintext connections are also accepted and opened} */
     boolean plainToo() {
         return settings.plainToo();
     }
 
-    /** {@return the certificate that is shown to others} */
+    /** {@return the certificate that is presented to peers} */
     X509Certificate own() {
         return inUse.credentials().certificate();
     }
 
-    /** {@return what makes TLS on a connection that was accepted} */
+    /** {@return the TLS handler for an inbound connection} */
     SslHandler accepting(ByteBufAllocator allocator) {
         return handler(inUse.accepts(), allocator);
     }
 
-    /** {@return what makes TLS on a connection that is dialled} */
+    /** {@return the TLS handler for an outbound connection} */
     SslHandler dialling(ByteBufAllocator allocator) {
         return handler(inUse.dials(), allocator);
     }
@@ -219,14 +222,14 @@ final class Certificates implements AutoCloseable {
     private SslHandler handler(SslContext context, ByteBufAllocator allocator) {
         SslHandler handler = context.newHandler(allocator, threads);
         SSLParameters parameters = handler.engine().getSSLParameters();
-        parameters.setEndpointIdentificationAlgorithm(""); // what counts is the name of the node, not of its machine
+        parameters.setEndpointIdentificationAlgorithm(""); // The node's identity is verified instead of its host name.
         handler.engine().setSSLParameters(parameters);
-        handler.setHandshakeTimeoutMillis(0); // the greeting has a deadline, of which this is a part
+        handler.setHandshakeTimeoutMillis(0); // The connection's handshake deadline also covers the TLS handshake.
         handler.setCloseNotifyFlushTimeoutMillis(LAST_WORDS_MILLIS_MAX);
         return handler;
     }
 
-    /** {@return whom the certificate names that the other side has shown} */
+    /** {@return the identities in the certificate that the peer presented} */
     CertificateNames names(SSLSession session) throws SSLPeerUnverifiedException {
         X509Certificate shown = (X509Certificate) session.getPeerCertificates()[0];
         return CertificateNames.of(shown, inUse.names().cluster());
@@ -237,7 +240,7 @@ final class Certificates implements AutoCloseable {
         return threads;
     }
 
-    /** Ends the work of handshakes. Called after every connection is closed. */
+    /** Stops the handshake threads. Called after every connection is closed. */
     @Override
     public void close() {
         threads.close();

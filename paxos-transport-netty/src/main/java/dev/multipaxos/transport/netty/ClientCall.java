@@ -10,19 +10,18 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A call of a client, and its future in one: it ends once, whatever arrives later. Everything but the future belongs to whoever holds
- * the client's calls, which is nearly always its event loop.
- *
- * @param <R> answers
+ * A client's call, which is also its future. A call ends exactly once, and later responses are ignored. All state
+ * except the future is guarded by the lock on the client's calls, which the event loop nearly always holds.
+ * @param <R> the result type
  */
 final class ClientCall<R> extends ClientFuture<R> implements NumberedCall, Callbacks.Ended {
 
-    /** How fresh a query must be; null: it is a command. */
+    /** The freshness that a query requires; null for a command. */
     final @Nullable ReadTerms terms;
 
     private final @Nullable Bookmark bookmark;
 
-    /** Of a query for what changes the digest of the last answer; else 0. */
+    /** For a watch, the digest of the last result; otherwise 0. */
     final long known;
 
     final Bytes payload;
@@ -31,13 +30,13 @@ final class ClientCall<R> extends ClientFuture<R> implements NumberedCall, Callb
     private final CallRoom room;
     private final Callbacks callbacks;
 
-    /** Its number in the session, a command's; 0 while it has none. */
+    /** A command's sequence number in the session; 0 until one is assigned. */
     private long sequence;
-    /** The frame that carried it last, unless that was refused. */
+    /** The id of the last frame that carried the call; 0 if that frame was refused. */
     private long frame;
-    /** Whether it is on its way; else it has to be sent, for the first time or again. */
+    /** Whether the call is in flight. If not, it must be sent or resent. */
     private boolean away;
-    /** How often it left and was not refused before it could take effect: at 0 it never will. */
+    /** The number of submissions that were not refused. While it is 0, the call cannot take effect. */
     private int submissions;
 
     private int tries;
@@ -72,12 +71,12 @@ final class ClientCall<R> extends ClientFuture<R> implements NumberedCall, Callb
         return terms == null;
     }
 
-    /** It has a number, under which it is executed once, however often it is sent. */
+    /** Assigns the sequence number that deduplicates the command, however often it is sent. */
     void numbered(long number) {
         sequence = number;
     }
 
-    /** It is on its way. */
+    /** Records that the call was sent. */
     void left(long inFrame, long nowNanos) {
         frame = inFrame;
         away = true;
@@ -86,14 +85,14 @@ final class ClientCall<R> extends ClientFuture<R> implements NumberedCall, Callb
         sentNanos = nowNanos;
     }
 
-    /** It did not take effect, and will not through this submission. */
+    /** Records that the last submission was refused and will never take effect. */
     void refused() {
         away = false;
         frame = 0;
         submissions--;
     }
 
-    /** Nothing is heard of it: it has to be sent again, though it may still take effect through this submission. */
+    /** Marks the call for resending after no response arrived. The last submission may still take effect. */
     void lost() {
         away = false;
     }
@@ -120,7 +119,7 @@ final class ClientCall<R> extends ClientFuture<R> implements NumberedCall, Callb
         tries = 0;
     }
 
-    /** {@return how often it has left, refused or not} */
+    /** {@return the number of times the call was sent, including refused submissions} */
     int tries() {
         return tries;
     }
@@ -129,26 +128,26 @@ final class ClientCall<R> extends ClientFuture<R> implements NumberedCall, Callb
         return sentNanos;
     }
 
-    /** Nobody waits for it any more: it ends soon. Any thread. */
+    /** Abandons the call, which then ends soon. May be called from any thread. */
     void giveUp() {
         unwanted = true;
     }
 
-    /** {@return whether it is to end now, answered or not} */
+    /** {@return whether the call was abandoned or its deadline has passed} */
     boolean isOver(long nowNanos) {
         return unwanted || nowNanos - deadlineNanos >= 0;
     }
 
-    /** {@return the digest of the answer, once there is one} */
+    /** {@return the digest of the result} The call must have succeeded. */
     long digest() {
         return Digest.of(Objects.requireNonNull(answer));
     }
 
     /**
-     * It has an answer.
-     *
-     * @param encoded the answer
-     * @param slot who has executed that slot has seen what is answered; 0: an earlier version, which does not say it
+     * Ends the call with a result.
+     * @param encoded the encoded result
+     * @param slot a member that has executed this slot has a state at least as new as the result; 0 if the server runs
+     *     an earlier version that does not report the slot
      */
     void succeed(Bytes encoded, long slot) {
         if (!ended) {
@@ -172,7 +171,7 @@ final class ClientCall<R> extends ClientFuture<R> implements NumberedCall, Callb
         callbacks.add(this);
     }
 
-    /** Until then the call has its room: what waits here stays bounded. */
+    /** The call counts against the client's limits until now, which bounds the queue of pending callbacks. */
     @Override
     public void tell() {
         room.leave(payload.length());
@@ -184,7 +183,8 @@ final class ClientCall<R> extends ClientFuture<R> implements NumberedCall, Callb
         R decoded;
         try {
             decoded = decode(encoded);
-        } catch (Throwable e) { // the caller's codec, a class that it does not find, for instance: the caller is told
+            // The application's codec failed, for example on a missing class. Report it to the caller.
+        } catch (Throwable e) {
             completeExceptionally(e);
             return;
         }

@@ -15,7 +15,7 @@ final class ClientChange extends MembersCall<Set<Integer>> implements Membership
 
     private final Members.Request request;
     private final long id;
-    private volatile Progress progress = new Progress(Stage.WAITING, 0, 0, "no member has answered yet");
+    private volatile Progress progress = new Progress(Stage.WAITING, 0, 0, "no member has responded yet");
     private volatile boolean cancelled;
 
     /** The membership version when the change was first requested, or -1 until a member has reported it. */
@@ -128,10 +128,10 @@ final class ClientChange extends MembersCall<Set<Integer>> implements Membership
     void expire(String trouble) {
         if (proposed) {
             fail(new PaxosException.OutcomeUnknown(
-                    "the deadline passed while the change of the members was in the log; it goes on"
+                    "the deadline passed while the membership change was in the log; the change continues"
                             + leaders.again()));
         } else {
-            endWithout(reason() + (base < 0 ? ". Last trouble: " + trouble : ""));
+            endWithout(reason() + (base < 0 ? ". Last error: " + trouble : ""));
         }
     }
 

@@ -47,10 +47,11 @@ class ClientFuture<T> extends CompletableFuture<T> {
 
     private void checkWait() {
         if (!isDone() && loop.inEventLoop()) {
-            throw new IllegalStateException("a call of a client would never end: it is waited for on "
-                    + Thread.currentThread().getName()
-                    + ", the thread that reads its answer. Chain what comes next (thenCompose, thenAccept),"
-                    + " or wait on another thread (thenAcceptAsync, whenCompleteAsync)");
+            throw new IllegalStateException(
+                    "waiting for a client call on " + Thread.currentThread().getName()
+                            + " would never end, because that thread reads the response. Chain the next step"
+                            + " (thenCompose, thenAccept), or wait on another thread (thenAcceptAsync,"
+                            + " whenCompleteAsync)");
         }
     }
 }

@@ -13,22 +13,22 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A client at work: one connection to the member that is thought to lead, and the calls that are open. When anything is in doubt
- * (a connection lost, another leader, silence), what is open is sent again.
+ * The state of a running client: one connection to the presumed leader, and the pending calls. After a lost connection,
+ * a leader change or a timeout, the pending calls are resent.
  *
- * <p>Owned by one event loop; while that runs callbacks, {@link Callbacks} lets others end calls.
- *
- * @param <R> answers
+ * Owned by one event loop. While the loop runs callbacks, {@link Callbacks} lets other threads fail calls.
+ * @param <R> the result type
  */
-@SuppressWarnings("FutureReturnValueIgnored") // the loop's tasks are its own
+@SuppressWarnings("FutureReturnValueIgnored") // No caller waits for the tasks scheduled on the loop.
 final class ClientRuntime<R> implements ServerLink.User, ClientThread.Work {
 
     private static final Logger LOG = LoggerFactory.getLogger(ClientRuntime.class);
     private static final long SWEEP_MILLIS = 20;
     private static final int RETRY_FACTOR_MAX = 16;
     /**
-     * After so many refusals of one member that knows no other leader, about a second, the next member is asked. Not sooner: a
-     * member that is connected says who leads as soon as it knows.
+     * The number of refusals, about one second's worth, after which the client leaves a member that knows no other
+     * leader. Leaving sooner would not help, because the connected member announces the leader as soon as it learns of
+     * one.
      */
     private static final int REFUSALS_IN_PLACE_MAX = 6;
 
@@ -43,10 +43,13 @@ final class ClientRuntime<R> implements ServerLink.User, ClientThread.Work {
     private final MembersCalls ofMembers;
     private final SeenChanges changes = new SeenChanges();
 
-    /** When something was last answered, or nothing was open. */
+    /** The last time at which a response arrived or no call was pending. */
     private long progressNanos;
 
-    /** In the middle of a message: a connection that is closed over it ends its burst at once. */
+    /**
+     * Whether a message is being handled. If the handler closes the connection, {@link #onBurstEnd} is called
+     * reentrantly.
+     */
     private boolean reading;
 
     private boolean sweeping;
@@ -68,7 +71,7 @@ final class ClientRuntime<R> implements ServerLink.User, ClientThread.Work {
         this.progressNanos = link.nanoTime();
     }
 
-    /** Dials the first server, and keeps a connection from now on. */
+    /** Connects to the first server, and maintains a connection from then on. */
     @Override
     public void start() {
         callbacks.begin();
@@ -80,7 +83,7 @@ final class ClientRuntime<R> implements ServerLink.User, ClientThread.Work {
 
     private void keepAlive(long idleNanos) {
         if (!closed && link.isConnected() && changes.isBehind()) {
-            leaveBehind(); // it does not know the session, perhaps
+            leaveBehind(); // A lagging member may not know the session.
         } else if (!closed && link.isConnected() && commands.isSilent(link.nanoTime(), idleNanos)) {
             if (!hasOpenCalls()) {
                 progressNanos = link.nanoTime();
@@ -91,7 +94,7 @@ final class ClientRuntime<R> implements ServerLink.User, ClientThread.Work {
         }
     }
 
-    /** Takes a call; {@link #flush} sends it. */
+    /** Queues a call; {@link #flush} sends it. */
     void add(ClientCall<R> call) {
         if (closed) {
             call.fail(closedException(false));
@@ -112,7 +115,7 @@ final class ClientRuntime<R> implements ServerLink.User, ClientThread.Work {
         sweepSoon();
     }
 
-    /** Takes a call about the members; {@link #flush} asks. */
+    /** Queues a membership call; {@link #flush} sends it. */
     void add(MembersCall<?> call) {
         if (closed) {
             call.fail(closedException(false));
@@ -133,7 +136,7 @@ final class ClientRuntime<R> implements ServerLink.User, ClientThread.Work {
         return !commands.isEmpty() || commands.isRenewing() || !queries.isEmpty();
     }
 
-    /** Sends whatever can be sent now, commands first. */
+    /** Sends all calls that can be sent now, commands first. */
     @Override
     public void flush() {
         long now = link.nanoTime();
@@ -149,20 +152,21 @@ final class ClientRuntime<R> implements ServerLink.User, ClientThread.Work {
         }
     }
 
-    /** {@return whether something is open that a member must not answer that is behind} */
+    /** {@return whether any pending call must not be served by a member with an outdated membership} */
     private boolean wantsLatest() {
         return !commands.isEmpty() || commands.isRenewing() || queries.wantLatest() || !ofMembers.isEmpty();
     }
 
     private void leaveBehind() {
-        link.failed("it does not know the latest change of the members: it is behind, or was founded a second time");
+        link.failed(
+                "it does not know the latest membership change: it is lagging, or was bootstrapped a second" + " time");
     }
 
     @Override
     public void onConnected() {
         progressNanos = link.nanoTime();
         changes.connected(link.knowsChanges());
-        ofMembers.onConnected(); // the first question: its answer comes before all others
+        ofMembers.onConnected(); // This request goes first, so its response precedes all others.
         flush();
     }
 
@@ -214,12 +218,12 @@ final class ClientRuntime<R> implements ServerLink.User, ClientThread.Work {
         }
     }
 
-    /** This comes before all answers, so that none is heard of a member that must not give it. */
+    /** The description precedes all other responses, so no response from an unsuitable member is accepted. */
     private void onDescription(ClientMessage.Description members) {
         if (!changes.hear(members)) {
-            link.failed(
-                    "it belongs to another cluster than the servers before, though both were founded alike: one of them"
-                            + " by an old command on empty directories");
+            link.failed("it belongs to a different cluster than the previous servers, although both have the"
+                    + " same bootstrap configuration: one was bootstrapped by running an old command on empty"
+                    + " directories");
         } else if (changes.isBehind()) {
             flush();
         } else {
@@ -238,13 +242,13 @@ final class ClientRuntime<R> implements ServerLink.User, ClientThread.Work {
             return;
         }
         if (leader != null && link.servers().prefer(leader)) {
-            link.leave("node " + stale.leader() + " leads now");
+            link.leave("node " + stale.leader() + " is now the leader");
         } else {
             link.failed("it is still catching up, and may not know the current members");
         }
     }
 
-    /** A member has said where the members are. {@return those addresses that can be used} */
+    /** Records the addresses that a member reported, and returns the usable ones. */
     private Map<Integer, HostPort> learn(Map<Integer, String> addresses) {
         Map<Integer, HostPort> members = new HashMap<>();
         addresses.forEach((node, address) -> {
@@ -263,21 +267,21 @@ final class ClientRuntime<R> implements ServerLink.User, ClientThread.Work {
         Map<Integer, HostPort> members = learn(news.members());
         Servers servers = link.servers();
         if (news.id() == 0) {
-            commands.onLost(); // whoever led has dropped what was not in a slot yet
+            commands.onLost(); // The previous leader dropped the commands that were not yet in a slot.
             ofMembers.onNotLeader(news.leader());
         } else {
             commands.onRefused(news.id(), news.diskFull());
             queries.onRefused(news.id());
             if (!news.diskFull().isEmpty() && members.keySet().equals(Set.of(link.node()))) {
-                commands.failRefused(); // nobody else is there who could take them
+                commands.failRefused(); // No other member could accept the commands.
                 if (!hasOpenCalls()) {
-                    return; // the next call is to be told at once as well, or taken
+                    return; // Do not pause, so the next call is also rejected or accepted immediately.
                 }
             }
         }
         HostPort leader = news.leader() == link.node() ? null : members.get(news.leader());
         if (leader != null && servers.prefer(leader)) {
-            link.leave("node " + news.leader() + " leads now");
+            link.leave("node " + news.leader() + " is now the leader");
         } else if (news.id() == 0 && news.leader() == link.node()) {
             link.resume();
         } else if ((news.id() != 0 || !ofMembers.isEmpty()) && servers.troubles() >= REFUSALS_IN_PLACE_MAX) {
@@ -291,7 +295,7 @@ final class ClientRuntime<R> implements ServerLink.User, ClientThread.Work {
         loop.schedule(this::sweep, SWEEP_MILLIS, TimeUnit.MILLISECONDS);
     }
 
-    /** One timer for all calls: ends those whose deadline has passed, and looks elsewhere when nothing is heard. */
+    /** A single timer for all calls. It fails expired calls, and tries another server if no response arrives. */
     private void sweep() {
         long now = link.nanoTime();
         expire();
@@ -308,16 +312,17 @@ final class ClientRuntime<R> implements ServerLink.User, ClientThread.Work {
                 retryNanos, RETRY_FACTOR_MAX * retryNanos, link.servers().timeouts());
         if (link.isConnected() && silentNanos > timeoutNanos) {
             link.servers().timedOut();
-            link.failed("it has not answered for " + TimeUnit.NANOSECONDS.toMillis(silentNanos) + " ms");
+            link.failed("it has not responded for " + TimeUnit.NANOSECONDS.toMillis(silentNanos) + " ms");
         } else if (link.isConnected() && !link.knowsChanges() && !hasOpenCalls()) {
-            link.leave("it does not know changes of the members"); // what else is open finds the leader
+            // Other kinds of pending calls would find the leader themselves.
+            link.leave("it does not support membership changes");
         }
         flush();
         sweepLater();
         callbacks.run();
     }
 
-    /** Ends the calls whose deadline has passed. */
+    /** Fails the calls whose deadline has passed. */
     @Override
     public void expire() {
         long now = link.nanoTime();
@@ -331,7 +336,7 @@ final class ClientRuntime<R> implements ServerLink.User, ClientThread.Work {
         return expire(call, now, trouble, commands);
     }
 
-    /** Fails a call whose deadline has passed with what is true of it. {@return whether it has passed} */
+    /** Fails a call with the appropriate exception if its deadline has passed, and returns whether it did so. */
     static boolean expire(ClientCall<?> call, long now, String trouble, CommandCalls<?> commands) {
         if (!call.isOver(now)) {
             return false;
@@ -340,12 +345,13 @@ final class ClientRuntime<R> implements ServerLink.User, ClientThread.Work {
         if (refusal != null) {
             call.fail(refusal);
         } else if (call.isCommand() && call.submissions() > 0) {
-            call.fail(new PaxosException.OutcomeUnknown("no answer before the deadline: the command was sent and may be"
-                    + " executed, now or later. Last trouble: " + trouble));
+            call.fail(new PaxosException.OutcomeUnknown(
+                    "no response before the deadline: the command was sent and may be executed, now or"
+                            + " later. Last error: " + trouble));
         } else {
-            call.fail(new PaxosException.Unavailable("no answer before the deadline"
-                    + (call.isCommand() ? "; the command was not executed and will not be" : "")
-                    + ". Last trouble: " + trouble));
+            call.fail(new PaxosException.Unavailable("no response before the deadline"
+                    + (call.isCommand() ? "; the command was not executed and will not be" : "") + ". Last error: "
+                    + trouble));
         }
         return true;
     }
@@ -354,7 +360,10 @@ final class ClientRuntime<R> implements ServerLink.User, ClientThread.Work {
         return new PaxosException.NodeStopped("the client was closed", null, mayHaveBeenApplied);
     }
 
-    /** Fails what is open and ends the session. {@code done} runs when that was answered, or cannot be. */
+    /**
+     * Fails the pending calls and closes the session. {@code done} runs when the server has responded, or when no
+     * response is possible.
+     */
     @Override
     public void close(Runnable done) {
         endAll();
@@ -364,7 +373,7 @@ final class ClientRuntime<R> implements ServerLink.User, ClientThread.Work {
         writeQueue.flush();
     }
 
-    /** Fails what is open, and what still comes. */
+    /** Fails all pending and future calls. */
     @Override
     public void endAll() {
         closed = true;
@@ -382,7 +391,7 @@ final class ClientRuntime<R> implements ServerLink.User, ClientThread.Work {
         return true;
     }
 
-    /** Hangs up. */
+    /** Closes the connections. */
     @Override
     public void hangUp() {
         link.close();

@@ -15,7 +15,7 @@ final class ClientThread {
     interface Work {
         void start();
 
-        /** Sends everything that can be sent now. */
+        /** Sends all calls that can be sent now. */
         void flush();
 
         /** Fails the calls whose deadline has passed. Another thread may call this on behalf of the loop. */
@@ -131,7 +131,7 @@ final class ClientThread {
                 callbacks.run();
             });
             if (!awaitLastWords(lastWords)) {
-                LOG.debug("the end of the session was not answered; it will expire by itself");
+                LOG.debug("no response to the request to close the session; the session will expire");
             }
             callbacks.loop().execute(work::hangUp);
             resolver.close();

@@ -13,29 +13,28 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A client's watch: a query that the member answers when it has another answer than the last one, and then the next.
- * The bookmark sees to it that no answer is older than the one before, whichever member it comes from.
- *
- * @param <R> answers
+ * A client's watch, implemented as a series of long-polling queries. The member responds to each query when the result
+ * differs from the previous one. A bookmark ensures that no result is older than the previous one, whichever member
+ * serves it.
+ * @param <R> the result type
  */
 final class ClientWatch<R> implements Watch {
     private static final Logger LOG = LoggerFactory.getLogger(ClientWatch.class);
     private static final long PAUSE_MILLIS = 500;
     private static final long PAUSE_MILLIS_MAX = 32_000;
 
-    /** Who makes calls, and sends them. */
+    /** Creates and sends the watch's calls. */
     interface Asker<R> {
         /**
-         * Makes a call that is not sent yet.
-         *
-         * @param seen what was seen; the answer raises it
-         * @param known what is known
-         * @return the call; null if the client has no room for it now
+         * Creates a call without sending it.
+         * @param seen the watch's bookmark, which the response advances
+         * @param known the digest of the previous result
+         * @return the call; null if the client has reached its limit of pending calls
          */
         @Nullable
         ClientCall<R> make(Bookmark seen, long known);
 
-        /** Sends it. */
+        /** Sends a call. */
         void send(ClientCall<R> call);
     }
 
@@ -46,9 +45,9 @@ final class ClientWatch<R> implements Watch {
     private volatile boolean closed;
     private volatile @Nullable ClientCall<R> call;
 
-    // These belong to one question after the other.
+    // Only one query is pending at a time, and it owns these fields.
     private long known = Digest.NOTHING;
-    private int failures; // in a row
+    private int failures; // consecutive failures
 
     ClientWatch(Asker<R> asker, Consumer<? super R> listener, Callbacks callbacks) {
         this.asker = asker;
@@ -62,7 +61,7 @@ final class ClientWatch<R> implements Watch {
         if (next != null) {
             CompletableFuture<R> unused = next.whenComplete((answer, failure) -> onEnd(next, answer, failure));
             asker.send(next);
-            if (closed) { // meanwhile, perhaps by somebody who did not see this call
+            if (closed) { // A concurrent close may have missed this call.
                 next.giveUp();
             }
         } else if (!closed) {
@@ -76,7 +75,7 @@ final class ClientWatch<R> implements Watch {
         }
         if (failure != null) {
             if (failures == 0) {
-                LOG.warn("a watch could not be answered, and is asked again until it can: {}", failure.getMessage());
+                LOG.warn("a watch query failed and will be retried until it succeeds: {}", failure.getMessage());
             }
             failures++;
             askLater();
@@ -84,7 +83,7 @@ final class ClientWatch<R> implements Watch {
         }
         failures = 0;
         long digest = ended.digest();
-        if (digest == known) { // of a member that knows no watches
+        if (digest == known) { // The member does not support watches.
             askLater();
             return;
         }
@@ -92,14 +91,14 @@ final class ClientWatch<R> implements Watch {
         try {
             listener.accept(answer);
         } catch (RuntimeException e) {
-            LOG.error("the listener of a watch threw; it is told the next answer all the same", e);
+            LOG.error("a watch listener threw an exception; it will still receive the next result", e);
         }
         ask();
     }
 
-    @SuppressWarnings("FutureReturnValueIgnored") // the loop's tasks are its own
+    @SuppressWarnings("FutureReturnValueIgnored") // No caller waits for the tasks scheduled on the loop.
     private void askLater() {
-        if (!callbacks.loop().isShuttingDown()) { // the client is closed then
+        if (!callbacks.loop().isShuttingDown()) { // The loop shuts down when the client is closed.
             long pause = Backoff.delay(PAUSE_MILLIS, PAUSE_MILLIS_MAX, failures);
             callbacks.loop().schedule(this::ask, pause, TimeUnit.MILLISECONDS);
         }

@@ -18,13 +18,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A client's open commands, and the session in which they are numbered. A command waits until it gets a number; from then on it
- * may be sent any number of times under this number, and is executed at most once. A number is never given to two commands, and
- * a command gets a second one only if it never took its first into a slot.
+ * A client's pending commands, and the session that assigns their sequence numbers. A command waits until it has a
+ * number. It may then be sent any number of times with that number, and is executed at most once. Two commands never
+ * share a number, and a command gets a new number only if it never reached a slot with the old one.
  *
- * <p>Owned by one event loop.
- *
- * @param <R> answers
+ * Owned by one event loop.
+ * @param <R> the result type
  */
 final class CommandCalls<R> {
 
@@ -37,10 +36,10 @@ final class CommandCalls<R> {
 
     private final ClientSession<ClientCall<R>> session = new ClientSession<>(Limits.SESSION_WINDOW);
 
-    /** Something that has a number is not away: it has to be sent again. */
+    /** Whether a numbered command is not in flight and must be resent. */
     private boolean resend;
 
-    /** A session was asked for, and nothing is known yet of the last try. */
+    /** Whether a request to open a session is in flight. */
     private boolean openingAway;
 
     private long openingFrame;
@@ -51,7 +50,7 @@ final class CommandCalls<R> {
     /** The frame in which that keep-alive is in flight; 0 if it has to be sent. */
     private long renewalFrame;
 
-    /** Whose disk is full, if that was why the last frame was refused; empty if not. */
+    /** Describes the full disk if that was why the last frame was refused; otherwise empty. */
     private String diskFull = "";
 
     private @Nullable Runnable onSessionClosed;
@@ -69,7 +68,7 @@ final class CommandCalls<R> {
         waiting.add(call);
     }
 
-    /** Sends all that can be sent. {@return false if there is no room for all of it} */
+    /** Sends as many commands as possible. Returns false if the write queue could not accept all of them. */
     boolean send(long now) {
         if (!session.isOpen()) {
             return waiting.isEmpty() || openingAway || sendOpening(now);
@@ -115,7 +114,7 @@ final class CommandCalls<R> {
         if (frames.send()) {
             return true;
         }
-        refused(frame); // it did not leave: there was no room, so again later
+        refused(frame); // The write queue is full, so the frame was not sent. Retry later.
         return false;
     }
 
@@ -127,7 +126,7 @@ final class CommandCalls<R> {
     }
 
     private static long nonce() {
-        // negative: the ids of sessions are positive, so that nobody's id is taken for it
+        // The nonce is negative, so it cannot be mistaken for a session id, which is positive.
         return ThreadLocalRandom.current().nextLong() | Long.MIN_VALUE;
     }
 
@@ -135,7 +134,7 @@ final class CommandCalls<R> {
         return session.isOpen();
     }
 
-    /** {@return whether there is a session, in which nothing was sent for a while} */
+    /** {@return whether a session is open and has been idle for the given time} */
     boolean isSilent(long now, long idleNanos) {
         return session.isOpen() && session.isSilent(now, idleNanos);
     }
@@ -188,21 +187,24 @@ final class CommandCalls<R> {
                     fail(
                             call,
                             new PaxosException.Overloaded(
-                                    "the leader takes no more calls (Limits.pendingCalls, Limits.memoryBytes); the command was not executed, try again later"));
+                                    "the leader is overloaded (Limits.pendingCalls, Limits.memoryBytes);"
+                                            + " the command was not executed, try again later"));
                 } else {
-                    call.refused(); // an earlier one may still be executed: only its answer can end the call
+                    call.refused(); // An earlier submission may still be executed, so only its result can end the call.
                     resend = true;
                     link.pause();
                 }
             }
             case OUTSIDE_WINDOW -> {
-                String tooFar = "number " + call.sequence() + " of its session is too far ahead of the oldest open one";
+                String tooFar = "sequence number " + call.sequence()
+                        + " is too far ahead of the session's oldest pending command";
                 fail(
                         call,
                         onlyTry
-                                ? new PaxosException.NotExecuted("the command was void: " + tooFar)
+                                ? new PaxosException.NotExecuted("the command was discarded: " + tooFar)
                                 : new PaxosException.OutcomeUnknown(
-                                        "a copy of the command was void, another may be executed: " + tooFar));
+                                        "one submission of the command was discarded, but another may be"
+                                                + " executed: " + tooFar));
             }
             case REFUSED -> {
                 String why = PeerText.oneLine(result.payload().toUtf8());
@@ -211,17 +213,21 @@ final class CommandCalls<R> {
                         onlyTry
                                 ? new PaxosException.NotExecuted("the command was refused: " + why)
                                 : new PaxosException.OutcomeUnknown(
-                                        "a copy of the command was refused, another may be executed: " + why));
+                                        "one submission of the command was refused, but another may be" + " executed: "
+                                                + why));
             }
             case SESSION_EXPIRED ->
                 fail(
                         call,
                         new PaxosException.SessionExpired(
-                                "session " + session.id() + " had expired when command " + call.sequence()
-                                        + " of it came up in the log",
+                                "session " + session.id() + " had expired when its command " + call.sequence()
+                                        + " was reached in the log",
                                 !onlyTry));
             case ALREADY_ACKNOWLEDGED ->
-                fail(call, new PaxosException.OutcomeUnknown("the command was executed, but its answer is gone"));
+                fail(
+                        call,
+                        new PaxosException.OutcomeUnknown(
+                                "the command was executed, but its result is no longer available"));
             case QUERY_FAILED ->
                 fail(
                         call,
@@ -245,7 +251,7 @@ final class CommandCalls<R> {
         call.fail(why);
     }
 
-    /** {@return true if it says that the session has expired} */
+    /** {@return whether the result reports that the session has expired} */
     private boolean onSessionResult(ClientMessage.Result result) {
         if (session.isOpen() && session.id() == result.session()) {
             if (onSessionClosed != null) {
@@ -292,7 +298,10 @@ final class CommandCalls<R> {
         }
     }
 
-    /** The session is gone: what was sent in it ends, and what never reached a slot goes into the next one. */
+    /**
+     * Handles the session's expiry. Submitted commands fail, and commands that never reached a slot move to the next
+     * session.
+     */
     private void endSession() {
         resend = false;
         endRenewal();
@@ -300,14 +309,14 @@ final class CommandCalls<R> {
             return;
         }
         long ended = session.id();
-        LOG.info("session {} has expired; the next command opens another", ended);
+        LOG.info("session {} has expired; the next command will open a new one", ended);
         List<ClientCall<R>> neverTaken = new ArrayList<>();
         session.lost(call -> {
             if (call.submissions() == 0) {
                 neverTaken.add(call);
             } else {
                 call.fail(new PaxosException.SessionExpired(
-                        "session " + ended + " has expired, and with it the answer to command " + call.sequence(),
+                        "session " + ended + " has expired, so the result of command " + call.sequence() + " is lost",
                         true));
             }
         });
@@ -317,9 +326,8 @@ final class CommandCalls<R> {
     }
 
     /**
-     * A frame was refused: nothing in it took effect.
-     *
-     * @param full whose disk is full, if that is why; else empty
+     * Handles a refused frame, none of whose commands took effect.
+     * @param full describes the full disk if that was the reason; otherwise empty
      */
     void onRefused(long frame, String full) {
         if (refused(frame)) {
@@ -331,17 +339,20 @@ final class CommandCalls<R> {
         }
     }
 
-    /** {@return why commands that are not away have not been taken, if that is a full disk; else null} */
+    /**
+     * {@return the exception for commands that were not accepted because of a full disk; null if no disk was reported
+     * full}
+     */
     @Nullable
     PaxosException refusal() {
         return diskFull.isEmpty()
                 ? null
-                : new PaxosException.DiskFull(diskFull
-                        + ": the command was not taken, there or elsewhere. Free space there, or make another member reachable"
-                        + " that has some");
+                : new PaxosException.DiskFull(
+                        diskFull + ": no member accepted the command. Free space on that disk, or make a member with"
+                                + " free space reachable");
     }
 
-    /** Fails what never left, or was refused whenever it did, with {@link #refusal}. */
+    /** Fails with {@link #refusal} the commands that were never sent or were refused every time. */
     void failRefused() {
         endRenewal();
         removeIf(call -> {
@@ -353,7 +364,7 @@ final class CommandCalls<R> {
         });
     }
 
-    /** {@return whether anything was in that frame} */
+    /** Marks the commands in a frame as refused, and returns whether there were any. */
     private boolean refused(long frame) {
         if (renewalFrame == frame) {
             renewalFrame = 0;
@@ -370,7 +381,7 @@ final class CommandCalls<R> {
         return any;
     }
 
-    /** All that are away may be lost: they are sent again. */
+    /** Marks all commands in flight for resending, because they may have been lost. */
     void onLost() {
         openingAway = false;
         renewalFrame = 0;
@@ -380,7 +391,7 @@ final class CommandCalls<R> {
         });
     }
 
-    /** Nobody answers any more to whom the session's end could be told. */
+    /** Handles a disconnect. A pending request to close the session can no longer get a response. */
     void onDisconnected() {
         onLost();
         if (onSessionClosed != null) {
@@ -388,7 +399,7 @@ final class CommandCalls<R> {
         }
     }
 
-    /** What was sent long ago may be lost, though others were answered: it is sent again. */
+    /** Marks timed-out requests for resending. A request may have been lost even if others got responses. */
     void onTime(long now, long retryNanos) {
         if (openingAway && session.isSilent(now, 2 * retryNanos)) {
             openingAway = false;
@@ -402,7 +413,7 @@ final class CommandCalls<R> {
         });
     }
 
-    /** Forgets the calls that a test ends. */
+    /** Removes the calls for which the predicate returns true. The predicate must end those calls. */
     void removeIf(Predicate<ClientCall<R>> ends) {
         waiting.removeIf(ends);
         session.forEach(call -> {
@@ -412,7 +423,10 @@ final class CommandCalls<R> {
         });
     }
 
-    /** Ends the session. {@return false if there is none; else {@code done} runs when that was answered, or cannot be} */
+    /**
+     * Closes the session. Returns false if the request cannot be sent. Otherwise {@code done} runs when the server has
+     * responded, or when no response is possible.
+     */
     boolean closeSession(Runnable done) {
         if (!session.isOpen() || !link.isConnected()) {
             return false;

@@ -8,50 +8,49 @@ import java.util.regex.Pattern;
 import org.slf4j.Logger;
 
 /**
- * Warnings about what strangers do, one a minute for each kind of trouble, and then how many there were: whoever can
- * reach the port must not fill the disk. At the level DEBUG each is said. Any thread.
+ * Rate-limits warnings about remote connections, so that a remote party with access to the port cannot fill the disk.
+ * Each kind of warning is logged once per minute, followed by a count of the suppressed ones. Suppressed warnings are
+ * logged at DEBUG. Thread-safe.
  */
 final class Complaints {
 
-    /** More kinds than this count as one: a stranger may say something else each time. */
+    /** The maximum number of kinds. Further kinds count as one, because a remote party can vary the text each time. */
     private static final int KINDS_MAX = 20;
 
     private static final String OTHERS = "";
     private static final Pattern NUMBER = Pattern.compile("\\b[0-9a-f]*[0-9][0-9a-f]*\\b");
 
-    /** What has come within a minute after a warning. */
+    /** The warnings suppressed in the minute after a logged warning. */
     private static final class Unsaid {
         private long count;
         private String last = "";
     }
 
     private final Logger log;
-    private final Map<String, Unsaid> kinds = new HashMap<>(); // those that a warning has told of within a minute
+    private final Map<String, Unsaid> kinds = new HashMap<>(); // the kinds that were logged within the last minute
 
     Complaints(Logger log) {
         this.log = log;
     }
 
     /**
-     * Warns of a connection that is probably none of ours. Whose it is and the numbers in it make no other kind of
-     * trouble.
-     *
-     * @param remote who
-     * @param what he did, with his name or without
-     * @param inAMinute runs something a minute later, or never if the transport is closed
+     * Warns about a connection that is probably not from a node or client. Warnings that differ only in the address or
+     * in numbers are of the same kind.
+     * @param remote the remote address
+     * @param what the message, which may contain the address
+     * @param inAMinute runs a task a minute later, or never if the transport is closed
      */
     void stranger(String remote, String what, Consumer<Runnable> inAMinute) {
         warn(NUMBER.matcher(what.replace(remote, "")).replaceAll("#"), what, inAMinute);
     }
 
     /**
-     * Warns that a node or client was refused, or refuses. That is another kind of trouble on each host and for each
-     * reason.
-     *
-     * @param remote who, with a port that may be another one each time
-     * @param what happened to him
-     * @param reason why; may name him
-     * @param inAMinute runs something a minute later, or never if the transport is closed
+     * Warns that a node or client was refused, or refused this node. Each combination of host and reason is a separate
+     * kind.
+     * @param remote the remote address, whose port may differ each time
+     * @param what the event, phrased to follow the address
+     * @param reason the reason, which may contain the address
+     * @param inAMinute runs a task a minute later, or never if the transport is closed
      */
     void refusal(String remote, String what, String reason, Consumer<Runnable> inAMinute) {
         String host = remote.substring(0, Math.max(0, remote.lastIndexOf(':')));
@@ -76,7 +75,7 @@ final class Complaints {
     private synchronized void sumUp(String kind, Consumer<Runnable> inAMinute) {
         Unsaid unsaid = kinds.remove(kind);
         if (unsaid != null && unsaid.count > 0) {
-            log.warn("more such warnings within a minute: {}, the last: {}", unsaid.count, unsaid.last);
+            log.warn("suppressed {} similar warnings in the last minute; the latest: {}", unsaid.count, unsaid.last);
             kinds.put(kind, new Unsaid());
             inAMinute.accept(() -> sumUp(kind, inAMinute));
         }

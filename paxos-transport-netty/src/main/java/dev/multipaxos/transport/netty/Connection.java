@@ -25,17 +25,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One connection, from its greeting to its end; what the accepting and the dialling side have in common. Everything runs on the
+ * The base class of inbound and outbound connections, from the handshake to the close. All methods run on the
  * connection's event loop.
  *
- * <p>Until {@link #admit} only a hello, or its refusal, is let through, and only for so long. Whatever goes wrong, an exception
- * of the layer above included, ends this connection and nothing else.
+ * Until {@link #admit} is called, only a hello or a refusal is accepted, and the handshake deadline applies. Any error,
+ * including an exception from the layer above, closes only this connection.
  */
-@SuppressWarnings("FutureReturnValueIgnored") // what fails closes the channel, and that is heard
+@SuppressWarnings("FutureReturnValueIgnored") // A failed operation closes the channel, and the close is handled.
 abstract class Connection extends ChannelInboundHandlerAdapter {
 
     private static final Logger LOG = LoggerFactory.getLogger(Connection.class);
-    /** A connection is given up when nothing has arrived for so many ping intervals. */
+    /** The number of ping intervals without inbound data after which the connection is closed. */
     private static final int SILENT_INTERVALS_MAX = 3;
 
     private final FrameDecoder decoder = new FrameDecoder();
@@ -50,69 +50,71 @@ abstract class Connection extends ChannelInboundHandlerAdapter {
     private @Nullable ScheduledFuture<?> intervals;
     private boolean asks;
     private int silentIntervals;
-    private @Nullable Object waiting; // what the socket was to take next an interval ago
-    private long waitingProgress; // how many bytes of it were taken then
-    private @Nullable Certificates certificates; // null: the connection begins without TLS
+    private @Nullable Object waiting; // the head of the outbound buffer one interval ago
+    private long waitingProgress; // the bytes of that message that had been written then
+    private @Nullable Certificates certificates; // null if the connection starts in plaintext
     private boolean dialsWithTls;
-    private @Nullable CertificateNames names; // in the certificate that the other side has shown; null: none
+    private @Nullable CertificateNames names; // from the peer's certificate; null without one
 
     Connection(Duration handshakeDeadline, Duration pingInterval) {
         this.handshakeDeadline = handshakeDeadline;
         this.pingInterval = pingInterval;
     }
 
-    /** The connection is there, and TLS if it begins with that. Whoever dialled greets. */
+    /**
+     * Called when the connection is open and any TLS handshake is complete. The connecting side then sends its hello.
+     */
     void onOpen(ChannelHandlerContext context) {}
 
-    /** The other side seems to speak no TLS. {@return whether that is no trouble, as it is dialled again without} */
+    /**
+     * Called when the peer appears not to use TLS. Returns true if this is not an error, because the next attempt will
+     * use plaintext.
+     */
     boolean goesWithoutTls() {
         return false;
     }
 
-    /** There is no TLS with the other side, for people. */
+    /** Reports that TLS with the peer failed, with a human-readable reason. */
     void onTlsTrouble(String what) {
         complain(remote + ": " + what);
     }
 
     /**
-     * The other side's first frame. Calls {@link #admit} or {@link #refuse}.
-     *
-     * @param kind the kind of the frame, which tells what the connection is for
+     * Handles the peer's first frame. Must call {@link #admit} or {@link #refuse}.
+     * @param kind the frame kind, which identifies the purpose of the connection
      */
     abstract void onHello(ChannelHandlerContext context, Bytes hello, byte kind) throws FrameException;
 
     /**
-     * The other side is there.
-     *
-     * @param kind the last kind of frames that it takes, in a byte; empty unless it says so
+     * Handles a pong, which shows that the peer is alive.
+     * @param kind one byte with the highest frame kind that the peer accepts; empty if the pong does not announce it
      */
     void onPong(Bytes kind) {}
 
-    /** The other side closes the connection, and says why. */
+    /** Called when the peer closes the connection with a reason. */
     abstract void onRefused(String reason);
 
-    /** A frame, after both sides were admitted. */
+    /** Handles a data frame, after both sides were admitted. */
     abstract void onData(Bytes frame) throws FrameException;
 
-    /** The frames that were there have been handed over. */
+    /** Called after all available frames have been delivered. */
     abstract void onBurstEnd();
 
     /**
-     * The connection is closed. Called once, if it was ever open.
-     *
-     * @param wasAdmitted whether it had been admitted
+     * Called once when the connection is closed, if it was ever open.
+     * @param wasAdmitted whether the connection had been admitted
      */
     abstract void onClosed(Channel channel, boolean wasAdmitted);
 
-    /** Tells people about bad behaviour of the other side. */
+    /** Logs a warning about the peer's misbehaviour. */
     abstract void complain(String message);
 
-    /** {@return where the other side is, for messages to people} */
+    /** {@return the peer's address, for messages} */
     final String remote() {
         return remote;
     }
 
-    /** Puts the handlers of this connection on a channel that dials, with TLS unless there are no certificates. */
+    /** Installs this connection's handlers on an outbound channel, with TLS if there are certificates. */
     final void installDialling(Channel channel, @Nullable Certificates tls) {
         if (tls != null) {
             certificates = tls;
@@ -122,7 +124,7 @@ abstract class Connection extends ChannelInboundHandlerAdapter {
         channel.pipeline().addLast(decoder, this);
     }
 
-    /** Puts the handlers of this connection on a channel that was accepted. */
+    /** Installs this connection's handlers on an inbound channel. */
     final void installAccepted(Channel channel, @Nullable Certificates tls) {
         if (tls != null) {
             certificates = tls;
@@ -131,42 +133,42 @@ abstract class Connection extends ChannelInboundHandlerAdapter {
         channel.pipeline().addLast(decoder, this);
     }
 
-    /** {@return whom the certificate names that the other side has shown; null without TLS} */
+    /** {@return the identities in the peer's certificate; null without TLS} */
     final @Nullable CertificateNames names() {
         return names;
     }
 
-    /** Lets frames of full size through from now on. */
+    /** Completes the handshake and accepts full-size frames from now on. */
     final void admit(int frameBytesMax) {
         admitted = true;
         cancel(deadline);
         decoder.bodyBytesMax(frameBytesMax);
     }
 
-    /** Says why, and closes. Whatever else arrives is ignored. */
+    /** Sends the reason for a refusal and closes. Further inbound frames are ignored. */
     final void refuse(ChannelHandlerContext context, String reason) {
         closing(context.channel());
         ChannelFuture said =
                 context.writeAndFlush(Frame.encode(context.alloc(), Frame.REFUSED, Bytes.utf8(clipped(reason))));
-        if (!dialsWithTls) { // else the other side may be at TLS still, and a close would have it drop what it has
+        if (!dialsWithTls) { // A peer still in its TLS handshake would discard the refusal on a close.
             said.addListener(ChannelFutureListener.CLOSE);
         }
     }
 
-    /** Refuses with something that the other side is to judge, and closes. Whatever else arrives is ignored. */
+    /** Refuses by sending a hello for the peer to evaluate, and closes. Further inbound frames are ignored. */
     final void refuse(ChannelHandlerContext context, Bytes answer) {
         closing(context.channel());
         context.writeAndFlush(Frame.encode(context.alloc(), Frame.HELLO, answer))
                 .addListener(ChannelFutureListener.CLOSE);
     }
 
-    /** Closes after everything that was handed over before is written. Whatever else arrives is ignored. */
+    /** Closes after all queued data is written. Further inbound frames are ignored. */
     final void closeAfterWrites(Channel channel) {
         closing(channel);
         channel.writeAndFlush(channel.alloc().buffer(0)).addListener(ChannelFutureListener.CLOSE);
     }
 
-    /** The last words may take as long as the greeting: whoever does not read them is not waited for. */
+    /** Limits the final writes to the handshake timeout, so that a peer that does not read cannot delay the close. */
     private void closing(Channel channel) {
         closing = true;
         cancel(deadline);
@@ -174,21 +176,21 @@ abstract class Connection extends ChannelInboundHandlerAdapter {
                 .schedule(() -> closeNow(channel), handshakeDeadline.toMillis(), TimeUnit.MILLISECONDS);
     }
 
-    /** Closes at once. Whatever else arrives is ignored. */
+    /** Closes immediately. Further inbound frames are ignored. */
     final void closeNow(Channel channel) {
         closing = true;
         channel.close();
     }
 
-    /** From now on the other side is asked again and again whether it is still there. */
+    /** Starts pinging the peer periodically. */
     final void ping() {
         asks = true;
     }
 
-    /** Once in a ping interval. */
+    /** Runs once per ping interval. */
     private void onInterval(ChannelHandlerContext context) {
         boolean heard = decoder.hasHeard();
-        boolean isThere = !admitted // until then the greeting has a deadline
+        boolean isThere = !admitted // Before admission, the handshake deadline applies instead.
                 || heard
                 || (asks && isBeingRead(context.channel()));
         silentIntervals = isThere ? 0 : silentIntervals + 1;
@@ -204,8 +206,8 @@ abstract class Connection extends ChannelInboundHandlerAdapter {
     }
 
     /**
-     * Whether more of what waits was taken since this was asked last. Then the other side reads, however slowly, and
-     * its answer is not to be expected before it has read the question. A half-open connection soon takes nothing.
+     * Returns whether queued outbound data has made progress since the last call. If so, the peer is reading, however
+     * slowly, and cannot send a pong until it reaches the ping. A half-open connection soon stops making progress.
      */
     private boolean isBeingRead(Channel channel) {
         ChannelOutboundBuffer queue = channel.unsafe().outboundBuffer();
@@ -226,7 +228,9 @@ abstract class Connection extends ChannelInboundHandlerAdapter {
         return reason.length() <= charsMax ? reason : reason.substring(0, charsMax);
     }
 
-    /** {@return a refusal without this end's port, which the other side names, and which is another one each time} */
+    /**
+     * {@return the refusal reason without the local port, which the peer includes and which differs on each attempt}
+     */
     static String alike(@Nullable Channel dialled, String reason) {
         return dialled != null && dialled.localAddress() instanceof InetSocketAddress own
                 ? reason.replace(":" + own.getPort() + ":", ":")
@@ -255,14 +259,14 @@ abstract class Connection extends ChannelInboundHandlerAdapter {
                         handshakeDeadline.toMillis(),
                         TimeUnit.MILLISECONDS);
         long millis = pingInterval.toMillis();
-        intervals = context.executor() // by delay: a pause of this process is one interval, however long
+        intervals = context.executor() // With a fixed delay, a process pause of any length counts as one interval.
                 .scheduleWithFixedDelay(() -> onInterval(context), millis, millis, TimeUnit.MILLISECONDS);
         if (certificates == null) {
             onOpen(context);
         }
     }
 
-    /** TLS is agreed on, or not. */
+    /** Handles the success or failure of the TLS handshake. */
     @Override
     public void userEventTriggered(ChannelHandlerContext context, Object event) throws SSLException {
         if (event instanceof SslHandshakeCompletionEvent tls && certificates != null) {
@@ -293,7 +297,7 @@ abstract class Connection extends ChannelInboundHandlerAdapter {
         switch (frame.kind()) {
             case Frame.HELLO, Frame.BULK_HELLO, Frame.LONG_HELLO -> {
                 if (admitted) {
-                    throw new FrameException("greeted twice");
+                    throw new FrameException("sent a second hello");
                 }
                 onHello(context, frame.body(), frame.kind());
             }
@@ -304,16 +308,16 @@ abstract class Connection extends ChannelInboundHandlerAdapter {
             }
             case Frame.DATA -> {
                 if (!admitted) {
-                    throw new FrameException("sent data before its greeting was answered");
+                    throw new FrameException("sent data before the handshake completed");
                 }
                 delivered = true;
                 onData(frame.body());
             }
             case Frame.PING -> {
                 if (!admitted) {
-                    throw new FrameException("sent a ping before its greeting");
+                    throw new FrameException("sent a ping before the handshake completed");
                 }
-                if (context.channel().isWritable()) { // else what waits tells as much
+                if (context.channel().isWritable()) { // Otherwise the queued data shows that this side is alive.
                     send(context, Frame.PONG, Bytes.EMPTY);
                 }
             }
@@ -350,10 +354,10 @@ abstract class Connection extends ChannelInboundHandlerAdapter {
             withoutTls(context, cause);
             return;
         } else if (cause instanceof IOException
-                || cause instanceof NotYetConnectedException) { // it never came about, with epoll
+                || cause instanceof NotYetConnectedException) { // With epoll, this means that the connect failed.
             LOG.debug("connection with {} broke: {}", remote, cause.toString());
         } else {
-            LOG.error("what {} sent could not be handled; its connection is closed", remote, cause);
+            LOG.error("failed to handle data from {}; closing its connection", remote, cause);
         }
         closeNow(context.channel());
     }

@@ -13,10 +13,9 @@ import java.util.Set;
 
 /**
  * The key and the certificates of a node or client.
- *
- * @param key the own key
- * @param chain the own certificate, then its intermediates, each followed by its issuer
- * @param authorities the trusted certificates
+ * @param key this process's private key
+ * @param chain this process's certificate, then its intermediates, each followed by its issuer
+ * @param authorities the trusted CA certificates
  */
 record Credentials(PrivateKey key, List<X509Certificate> chain, List<X509Certificate> authorities) {
 
@@ -30,9 +29,9 @@ record Credentials(PrivateKey key, List<X509Certificate> chain, List<X509Certifi
     }
 
     /**
-     * Builds the chain from a bundle in any order. Roots, unrelated certificates and superseded ones are left out.
-     *
-     * @param own a certificate for the key; a renewal of it in the bundle replaces it
+     * Builds the chain from a bundle in any order. Roots, unrelated certificates and superseded certificates are left
+     * out.
+     * @param own a certificate for the key; a renewed certificate in the bundle replaces it
      */
     static Credentials of(
             PrivateKey key, X509Certificate own, List<X509Certificate> bundle, List<X509Certificate> authorities) {
@@ -48,7 +47,7 @@ record Credentials(PrivateKey key, List<X509Certificate> chain, List<X509Certifi
         while (next.isPresent()) {
             X509Certificate last = next.get();
             chain.add(last);
-            // Certificates above a trusted authority only serve peers that trust another one.
+            // Certificates above a trusted CA are needed only by peers that trust a different CA.
             boolean isOptional =
                     chain.stream().anyMatch(link -> authority(link, authorities).isPresent());
             next = bundle.stream()
@@ -59,7 +58,7 @@ record Credentials(PrivateKey key, List<X509Certificate> chain, List<X509Certifi
         return new Credentials(key, chain, authorities);
     }
 
-    /** {@return the own certificate} */
+    /** {@return this process's certificate} */
     X509Certificate certificate() {
         return chain.get(0);
     }
@@ -106,7 +105,7 @@ record Credentials(PrivateKey key, List<X509Certificate> chain, List<X509Certifi
             certificate.verify(issuer.getPublicKey());
             return true;
         } catch (GeneralSecurityException e) {
-            return false; // another authority with the same name
+            return false; // a different CA with the same name
         }
     }
 

@@ -3,12 +3,12 @@ package dev.multipaxos.transport.netty;
 import java.io.ByteArrayOutputStream;
 import java.util.Arrays;
 
-/** As much of the encoding of keys as is needed to recognise a file and to convert a key to PKCS#8. */
+/** The minimal DER support that is needed to recognise a file and to convert a key to PKCS#8. */
 final class Der {
 
     private Der() {}
 
-    /** {@return an element of the parts} */
+    /** {@return a DER element whose content is the concatenated parts} */
     static byte[] of(int tag, byte[]... parts) {
         ByteArrayOutputStream content = new ByteArrayOutputStream();
         for (byte[] part : parts) {
@@ -30,9 +30,10 @@ final class Der {
         return element.toByteArray();
     }
 
-    /** {@return whether the bytes begin like a sequence, as certificates, keys and key stores do} */
+    /** {@return whether the bytes start with a DER sequence, as certificates, keys and key stores do} */
     static boolean isSequence(byte[] encoded) {
-        // The letter 0 has the same code as the tag, so a short length must fit, and a long one is never text.
+        // The character '0' has the same code as the tag. To rule out text, require either a long-form length, which is
+        // not ASCII, or a short-form length that matches the size.
         return encoded.length > 2 && encoded[0] == 0x30 && (encoded[1] < 0 || encoded[1] == encoded.length - 2);
     }
 
@@ -46,13 +47,13 @@ final class Der {
         return true;
     }
 
-    /** {@return where the content of the element begins that begins at a place} */
+    /** {@return the offset of the content of the element that starts at the given offset} */
     static int contentStart(byte[] encoded, int at) {
         int first = encoded[at + 1] & 0xff;
         return at + 2 + (first < 0x80 ? 0 : first & 0x7f);
     }
 
-    /** {@return the whole element that begins at a place} */
+    /** {@return the complete element that starts at the given offset} */
     static byte[] element(byte[] encoded, int at) {
         int start = contentStart(encoded, at);
         int length = encoded[at + 1] & 0xff;

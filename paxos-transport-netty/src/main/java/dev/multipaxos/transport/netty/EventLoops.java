@@ -34,14 +34,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
-/** The threads that serve sockets, and which kind of socket they serve: Linux's epoll if it is there, else Java's NIO. */
-@SuppressWarnings("FutureReturnValueIgnored") // what fails closes the channel, and that is heard
+/** The I/O threads and their socket implementation: Linux's epoll if it is available, and otherwise Java NIO. */
+@SuppressWarnings("FutureReturnValueIgnored") // A failed operation closes the channel, and the close is handled.
 final class EventLoops implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(EventLoops.class);
     private static final AtomicInteger THREADS = new AtomicInteger();
 
-    /** Where {@code netty-transport-native-epoll} has them, one for each processor. */
+    /** The paths of the native libraries in {@code netty-transport-native-epoll}, one per processor architecture. */
     private static final List<String> EPOLL_LIBRARIES = Stream.of("x86_64", "aarch_64", "riscv64")
             .map(processor -> "META-INF/native/libnetty_transport_native_epoll_" + processor + ".so")
             .toList();
@@ -53,11 +53,11 @@ final class EventLoops implements AutoCloseable {
     private final List<Thread> started = new CopyOnWriteArrayList<>();
 
     /**
-     * Starts no thread yet.
-     *
-     * @param news at which level it says what kind of socket it serves: a member's operator wants to know, a client's does not
+     * Creates the event loops without starting a thread.
+     * @param news the level at which to log the socket implementation, which matters to a member's operator but not to
+     *     a client's
      */
-    // Takes the groups that Netty 4.1 has. In 4.2 they are deprecated, and run the same loop as what is there instead.
+    // Uses the event loop groups of Netty 4.1. In 4.2 they are deprecated, but run the same loop as their replacement.
     @SuppressWarnings("deprecation")
     EventLoops(int threads, boolean nativeEpoll, String threadNames, Level news) {
         String whyNio = whyNotEpoll(nativeEpoll);
@@ -98,15 +98,16 @@ final class EventLoops implements AutoCloseable {
         return clock.getAsLong();
     }
 
-    /** {@return empty if there is native epoll} */
+    /** {@return why native epoll is not used; empty if it is used} */
     private static String whyNotEpoll(boolean wanted) {
         if (!wanted) {
             return "native epoll is switched off";
         }
-        // Netty would look for the library all over the system, and Java 24 and later warn of that
+        // Check the class path first. Netty would search the entire system for the library, which causes a warning on
+        // Java 24 and later.
         ClassLoader loader = Epoll.class.getClassLoader();
         if (EPOLL_LIBRARIES.stream().allMatch(library -> loader.getResource(library) == null)) {
-            return "there is no netty-transport-native-epoll on the path";
+            return "netty-transport-native-epoll is not on the class path or module path";
         }
         return Epoll.isAvailable()
                 ? ""
@@ -118,7 +119,7 @@ final class EventLoops implements AutoCloseable {
         return group.next();
     }
 
-    /** {@return the first of the threads, for other work beside} */
+    /** {@return the first event loop, for running other work in addition to I/O} */
     Transport.Host host() {
         EventExecutor first = group.iterator().next();
         return new Transport.Host() {
@@ -156,7 +157,7 @@ final class EventLoops implements AutoCloseable {
                 .childHandler(forAccepted);
     }
 
-    /** {@return what dials from one event loop} */
+    /** {@return a bootstrap for outbound connections on one event loop} */
     Bootstrap client(EventLoop loop, Duration connectDeadline, ChannelHandler handler) {
         return new Bootstrap()
                 .group(loop)
@@ -168,9 +169,8 @@ final class EventLoops implements AutoCloseable {
     }
 
     /**
-     * Fails if the calling thread is one of these.
-     *
-     * @throws IllegalStateException if it is: it would wait for its own end
+     * Checks that the calling thread is not one of the event loops.
+     * @throws IllegalStateException if it is, because it would wait for its own termination
      */
     void checkOutside() {
         group.forEach(loop -> {
@@ -187,10 +187,10 @@ final class EventLoops implements AutoCloseable {
     public void close() {
         group.shutdownGracefully(0, 5, TimeUnit.SECONDS);
         group.terminationFuture().awaitUninterruptibly();
-        started.forEach(EventLoops::join); // a terminated group's threads may still be on their way out
+        started.forEach(EventLoops::join); // The threads of a terminated group may still be exiting.
     }
 
-    /** Waits for the end of a thread that is about to end; an interrupt is kept for later. */
+    /** Waits uninterruptibly for a thread that is about to terminate, and preserves the interrupt status. */
     static void join(Thread ending) {
         boolean interrupted = false;
         while (ending.isAlive()) {

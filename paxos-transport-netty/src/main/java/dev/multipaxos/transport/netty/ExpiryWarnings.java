@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 
-/** Warns once a day of certificates that end within 30 days, or have ended. Used by one thread at a time. */
+/** Warns once a day about certificates that have expired or expire within 30 days. Used by one thread at a time. */
 final class ExpiryWarnings {
 
     private static final Duration AHEAD = Duration.ofDays(30);
@@ -21,16 +21,15 @@ final class ExpiryWarnings {
         this.log = log;
     }
 
-    /** There are other certificates, of which nobody was warned. */
+    /** Resets the daily limit after new certificates were loaded. */
     void begin() {
         silentUntil = Instant.MIN;
     }
 
     /**
-     * Warns if it is time to.
-     *
-     * @param credentials what is in use
-     * @param files where it came from
+     * Logs any warnings that are due.
+     * @param credentials the credentials in use
+     * @param files the files from which they were loaded
      */
     void look(Credentials credentials, List<Path> files) {
         Instant now = Instant.now();
@@ -39,16 +38,17 @@ final class ExpiryWarnings {
         }
         List<X509Certificate> path = credentials.trustPath();
         Stream<X509Certificate> authorities = credentials.authorities().stream()
-                .filter(authority -> end(authority).isAfter(now)); // one that has ended was replaced by another
+                // An expired CA certificate is assumed to have been replaced.
+                .filter(authority -> end(authority).isAfter(now));
         Stream.concat(path.stream(), authorities)
                 .distinct()
                 .filter(certificate -> end(certificate).isBefore(now.plus(AHEAD)))
                 .forEach(certificate -> {
                     silentUntil = now.plus(PAUSE);
                     log.warn(
-                            "the certificate of {} {} on {}: renew it in {}, which are read again by themselves",
+                            "the certificate of {} {} on {}: renew it in {}; the files are reloaded" + " automatically",
                             CertificateNames.subject(certificate),
-                            end(certificate).isAfter(now) ? "ends" : "has ended",
+                            end(certificate).isAfter(now) ? "expires" : "expired",
                             end(certificate),
                             files);
                 });

@@ -51,19 +51,20 @@ final class FrameDecoder extends ByteToMessageDecoder {
         }
         long length = in.getUnsignedInt(in.readerIndex());
         if (length < Frame.OVERHEAD_BYTES) {
-            throw broken("announced a frame of " + length + " bytes, fewer than the " + Frame.OVERHEAD_BYTES
-                    + " that every frame has: it speaks another protocol");
+            throw broken("announced a frame of " + length + " bytes, below the minimum of " + Frame.OVERHEAD_BYTES
+                    + ": this is a different protocol");
         }
         if (length - Frame.OVERHEAD_BYTES > bodyBytesMax && FirstBytes.areTls(in)) {
             broken = true;
             throw new FrameException(
-                    "began with TLS, but this port has none: give both sides certificates, or none. While a cluster moves to"
-                            + " TLS its members have Tls.withPlainToo(true)",
+                    "started a TLS handshake, but this port does not use TLS: configure certificates on"
+                            + " both sides or on neither. While a cluster migrates to TLS, its members need"
+                            + " Tls.withPlainToo(true)",
                     true);
         }
         if (length - Frame.OVERHEAD_BYTES > bodyBytesMax) {
-            throw broken("announced a frame of " + (length - Frame.OVERHEAD_BYTES) + " bytes, " + bodyBytesMax
-                    + " are allowed here: its limits differ, or it speaks another protocol");
+            throw broken("announced a frame of " + (length - Frame.OVERHEAD_BYTES) + " bytes, but the limit is "
+                    + bodyBytesMax + ": the limits of the two sides differ, or this is a different protocol");
         }
         if (in.readableBytes() < Frame.LENGTH_BYTES + length) {
             return;
@@ -79,7 +80,8 @@ final class FrameDecoder extends ByteToMessageDecoder {
         int actual = (int) crc.getValue();
         if (actual != expected) {
             throw broken(String.format(
-                    "sent a frame of %d bytes with checksum %08x whose bytes have %08x: damaged on the way",
+                    "sent a frame of %d bytes with checksum %08x, but the computed checksum is %08x:"
+                            + " corrupted in transit",
                     body.length, expected, actual));
         }
         out.add(new Frame(kind, Bytes.wrap(body)));

@@ -19,13 +19,13 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 
 /**
- * A client's calls to the group of one name, and the host to which they go. Whenever that is in doubt, one host after
- * the other is asked. Frames name the group by its id, and the session ends with that id: so nothing that was sent to
- * one group reaches a later one of the same name. Owned by one event loop.
+ * A client's calls to the group with a given name, and the host to which they are sent. When that host is unknown, the
+ * client sends a locate request to one host after another. Frames address the group by its id, and the session ends
+ * with that id, so a request to one group never reaches a later group of the same name. Owned by one event loop.
  */
 final class GroupCalls implements Route {
 
-    /** What all groups of a client have in common. Each keeps its own entries in the maps. */
+    /** The state that all groups of a client share. Each group maintains its own entries in the maps. */
     static final class Shared {
         final Map<Integer, GroupCalls> byId = new HashMap<>();
         final Map<Long, GroupCalls> byQuestion = new HashMap<>();
@@ -47,7 +47,10 @@ final class GroupCalls implements Route {
     private static final long PAUSE_NANOS_MAX = 320_000_000;
     private static final int RETRY_FACTOR_MAX = 16;
 
-    /** One in so many questions goes to any host, since those that had the group may be cut off from the news. */
+    /**
+     * Every this many locate requests, one goes to a random host, because the group's last known hosts may be
+     * partitioned and out of date.
+     */
     private static final int ANY_HOST_EVERY = 5;
 
     private final String name;
@@ -57,30 +60,31 @@ final class GroupCalls implements Route {
     private final NearGroupReads near;
     private CommandCalls<Object> commands;
 
-    /** These came after the open question was asked, so its answer must not fail them. */
+    /** Calls that arrived after the pending locate request was sent, so its response must not fail them. */
     private final List<ClientCall<Object>> fresh = new ArrayList<>();
 
-    /** On these hosts the group knows this client. */
+    /** The hosts on which the group has state for this client. */
     private final Set<Integer> called = new HashSet<>();
 
     private final Set<Integer> stopped = new TreeSet<>();
     private List<Integer> hosts = List.of();
     private boolean mindsSessions;
 
-    // Each of these is 0 if there is none: the group, where calls go, the open question, and who was tried last.
+    // The group id, the host that receives calls, the id of the pending locate request, and the host that was tried
+    // last. Each is 0 if there is none.
     private int id;
     private int host;
     private long question;
     private int tried;
 
-    // Since the last answer there were so many pauses, and so many hosts were left for their silence.
+    // The number of backoff pauses, and of hosts abandoned after a timeout, since the last successful response.
     private int troubles;
     private int silences;
 
     private String trouble = "none";
     private long notBeforeNanos;
 
-    /** Since then nothing was heard, though it was waited for. */
+    /** The start of the current wait for a response. */
     private long heardNanos;
 
     GroupCalls(String name, Shared shared) {
@@ -97,7 +101,7 @@ final class GroupCalls implements Route {
         return needsLeader() || near.isBusy();
     }
 
-    /** {@return whether something is open that goes to the leader, if there is one} */
+    /** {@return whether any pending call should go to the leader, if there is one} */
     private boolean needsLeader() {
         return commands.isRenewing() || !fresh.isEmpty() || !commands.isEmpty() || !queries.isEmpty();
     }
@@ -115,7 +119,7 @@ final class GroupCalls implements Route {
 
     // ---- sending
 
-    /** Sends what can be sent, or asks where to. */
+    /** Sends the calls that can be sent, or locates the group first. */
     void send(long now) {
         sendToLeader(now);
         near.send(now);
@@ -150,7 +154,7 @@ final class GroupCalls implements Route {
         return offer(host, message);
     }
 
-    /** Queues a frame for the group on a host. {@return false if it cannot} */
+    /** Queues a frame for the group on a host, and returns false if that fails. */
     boolean offer(int to, ClientMessage message) {
         called.add(to);
         Bytes body = ClientCodec.body(message);
@@ -169,7 +173,10 @@ final class GroupCalls implements Route {
         }
     }
 
-    /** Who has just refused is asked first: its answer follows its other refusals, which make failures definite. */
+    /**
+     * Selects the host for a locate request. A host that has just refused a call is asked first, because its response
+     * arrives after its other refusals, which make those calls' failures definite.
+     */
     private int nextHost() {
         if (troubles == 1 && silences == 0 && called.contains(tried)) {
             return tried;
@@ -188,7 +195,7 @@ final class GroupCalls implements Route {
         question = 0;
     }
 
-    // ---- answers
+    // ---- responses
 
     void onLocated(int from, ClientMessage.Located answer) {
         if (near.hasAsked(answer.id())) {
@@ -216,9 +223,9 @@ final class GroupCalls implements Route {
         } else if (answer.presence() == Presence.STOPPED) {
             onStopped(from);
         } else {
-            lookElsewhere("it is on hosts " + hosts + ", of which "
+            lookElsewhere("the group is on hosts " + hosts + ", of which "
                     + hosts.stream().filter(links.connected()::contains).toList()
-                    + " are reached, and does not run on host " + from);
+                    + " are reachable, and does not run on host " + from);
         }
     }
 
@@ -237,10 +244,10 @@ final class GroupCalls implements Route {
         stopped.add(on);
         stopped.retainAll(hosts);
         if (2 * stopped.size() < hosts.size()) {
-            lookElsewhere("it has stopped on host " + on);
+            lookElsewhere("the group has stopped on host " + on);
             return;
         }
-        String why = this + " has stopped on hosts " + stopped + " of " + hosts + "; their logs say why";
+        String why = this + " has stopped on hosts " + stopped + " of " + hosts + "; see their logs for the reason";
         failAsked(call -> new PaxosException.NodeStopped(why, null, call.isCommand() && call.submissions() > 0));
     }
 
@@ -255,7 +262,10 @@ final class GroupCalls implements Route {
         progress();
     }
 
-    /** The name stands for another group now, or for none. Only commands that the old one never took go on. */
+    /**
+     * Switches to the group that now has the name, or to none. Only commands that the old group never accepted are
+     * kept.
+     */
     private void become(int group) {
         CommandCalls<Object> old = commands;
         release();
@@ -276,13 +286,13 @@ final class GroupCalls implements Route {
         }
     }
 
-    /** What a host says of a call is true even if calls go elsewhere by now. */
+    /** Handles a host's message. A host's response to a call remains valid even if calls now go to another host. */
     void onMessage(int from, ClientMessage message) {
         if (message instanceof ClientMessage.Results results) {
             heardNanos = links.nanoTime();
             commands.onResults(results);
         } else if (message instanceof ClientMessage.QueryResult result) {
-            if (!near.onResult(from, result)) { // Answers of the nearest host must not hide a silent leader.
+            if (!near.onResult(from, result)) { // Responses from the nearest host must not mask an unresponsive leader.
                 heardNanos = links.nanoTime();
                 queries.onResult(result);
             }
@@ -306,10 +316,10 @@ final class GroupCalls implements Route {
         if (leader == 0 || leader == from) {
             lookElsewhere("host " + from + " knows no leader");
         } else if (!links.connected().contains(leader)) {
-            lookElsewhere("host " + leader + " leads, and is not reached: " + links.trouble(leader));
+            lookElsewhere("host " + leader + " is the leader, but is unreachable: " + links.trouble(leader));
         } else {
-            lookElsewhere("host " + from + " says that host " + leader + " leads");
-            if ((troubles + 1) % ANY_HOST_EVERY != 0) { // Two hosts may name each other.
+            lookElsewhere("host " + from + " reports that host " + leader + " is the leader");
+            if ((troubles + 1) % ANY_HOST_EVERY != 0) { // Two hosts may each report the other as the leader.
                 host = leader;
                 tried = leader;
             }
@@ -332,7 +342,7 @@ final class GroupCalls implements Route {
         queries.onLost();
     }
 
-    // ---- the way to the leader
+    // ---- the route to the leader
 
     @Override
     public boolean isConnected() {
@@ -354,7 +364,7 @@ final class GroupCalls implements Route {
     @Override
     public void pause() {
         long now = links.nanoTime();
-        if (now - notBeforeNanos >= 0) { // The refusals of one moment are one trouble.
+        if (now - notBeforeNanos >= 0) { // Refusals that arrive during one pause count as one failure.
             long nanos = troubles == 0 ? 0 : Backoff.delay(PAUSE_NANOS_MIN, PAUSE_NANOS_MAX, troubles - 1);
             notBeforeNanos = now + Backoff.jitter(nanos);
             troubles++;
@@ -367,7 +377,7 @@ final class GroupCalls implements Route {
         lookElsewhere("host " + tried + ": " + why);
     }
 
-    /** Calls whose deadline passes will name it. */
+    /** Records the error that is reported when a call's deadline passes. */
     void noteTrouble(String what) {
         trouble = what;
     }
@@ -380,7 +390,7 @@ final class GroupCalls implements Route {
         pause();
     }
 
-    // ---- time
+    // ---- timeouts
 
     void onTime(long now) {
         near.onTime(now);
@@ -394,8 +404,9 @@ final class GroupCalls implements Route {
             silences++;
             leave(
                     host != 0
-                            ? "it does not answer"
-                            : "it does not say where the group is; for an unknown name it needs most hosts");
+                            ? "it does not respond"
+                            : "it has not reported the group's location; for an unknown name it needs"
+                                    + " a majority of the hosts");
         } else if (queries.isLeftAlone(now, 2 * shared.retryNanos)) {
             queries.onLost();
         }
@@ -407,7 +418,7 @@ final class GroupCalls implements Route {
                         call, now, this + ": " + (links.connected().isEmpty() ? links.trouble(0) : trouble), commands));
     }
 
-    /** Forgets the calls that a test ends. */
+    /** Removes the calls for which the predicate returns true. The predicate must end those calls. */
     void removeIf(Predicate<ClientCall<Object>> ends) {
         fresh.removeIf(ends);
         commands.removeIf(ends);
@@ -417,7 +428,10 @@ final class GroupCalls implements Route {
 
     // ---- the session
 
-    /** {@return whether the session is to be kept alive now} That is tried until it is answered, as a call is. */
+    /**
+     * Starts a keep-alive if one is due, and returns whether it did. Like a call, the keep-alive is retried until it
+     * gets a response.
+     */
     boolean renewIfDue(long now) {
         if (!mindsSessions || !commands.isSilent(now, shared.idleNanos)) {
             return false;
@@ -429,7 +443,10 @@ final class GroupCalls implements Route {
         return true;
     }
 
-    /** {@return whether it was not used for long, and has ended} Then it must get no further call. */
+    /**
+     * Releases this object if it has been idle long enough, and returns whether it did. A released object must receive
+     * no further calls.
+     */
     boolean endIfIdle(long now) {
         boolean isIdle = !isBusy() && now - heardNanos > shared.idleNanos && near.isIdle(now);
         if (!isIdle || (mindsSessions && commands.hasSession())) {
@@ -440,7 +457,10 @@ final class GroupCalls implements Route {
         return true;
     }
 
-    /** Lets the session lapse. The hosts are told, since they would note for ever where its answers go. */
+    /**
+     * Lets the session lapse. The hosts are notified, because they would otherwise keep the session's response route
+     * permanently.
+     */
     private void release() {
         called.forEach(on -> links.offer(on, new ClientMessage.Routed(id, Bytes.EMPTY)));
         called.clear();
@@ -449,7 +469,10 @@ final class GroupCalls implements Route {
         near.forgetHost();
     }
 
-    /** Ends the session. {@return false if it cannot; else {@code done} runs when that was answered, or cannot be} */
+    /**
+     * Closes the session. Returns false if the request cannot be sent. Otherwise {@code done} runs when the host has
+     * responded, or when no response is possible.
+     */
     boolean closeSession(Runnable done) {
         shared.frames.sendTo(this::offer);
         return commands.closeSession(done);

@@ -85,10 +85,10 @@ public final class HostClient implements AutoCloseable {
     public <C, R> Group<C, R> group(String name, Codec<C> commands, Codec<R> answers) {
         Bytes encoded = Bytes.utf8(Objects.requireNonNull(name, "name"));
         if (name.isEmpty() || encoded.length() > GroupType.NAME_BYTES_MAX) {
-            throw new IllegalArgumentException("the name of a group has 1 to " + GroupType.NAME_BYTES_MAX
-                    + " bytes of UTF-8, and not " + encoded.length());
+            throw new IllegalArgumentException("a group name must be 1 to " + GroupType.NAME_BYTES_MAX
+                    + " bytes of UTF-8, but has " + encoded.length());
         } else if (!encoded.toUtf8().equals(name)) {
-            throw new IllegalArgumentException("the name of a group has half of a surrogate pair: " + name);
+            throw new IllegalArgumentException("the group name contains an unpaired surrogate: " + name);
         }
         return new Group<>(
                 name, Objects.requireNonNull(commands, "commands"), Objects.requireNonNull(answers, "answers"));
@@ -231,8 +231,9 @@ public final class HostClient implements AutoCloseable {
             } else if (thread.isClosed()) {
                 return CompletableFuture.failedFuture(ClientRuntime.closedException(false));
             } else if (!room.enter(payload.length())) {
-                return CompletableFuture.failedFuture(new PaxosException.Overloaded("this client takes no more calls: "
-                        + room + " (HostClient.Builder.inFlight); the call was not sent, try again later"));
+                return CompletableFuture.failedFuture(
+                        new PaxosException.Overloaded("this client has reached its limit: " + room
+                                + " (HostClient.Builder.inFlight); the call was not sent, try again later"));
             }
             ClientCall<R> call = new ClientCall<>(
                     terms, null, 0, payload, PaxosClient.deadlineNanos(deadline), answers, room, callbacks);

@@ -11,10 +11,10 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A {@link HostClient} at work: hands calls, answers and time to the groups that are in use. Owned by one event loop;
- * while that runs callbacks, {@link Callbacks} lets others end calls.
+ * The state of a running {@link HostClient}. It dispatches calls, responses and timer events to the groups in use.
+ * Owned by one event loop. While the loop runs callbacks, {@link Callbacks} lets other threads fail calls.
  */
-@SuppressWarnings("FutureReturnValueIgnored") // The loop's tasks are its own.
+@SuppressWarnings("FutureReturnValueIgnored") // No caller waits for the tasks scheduled on the loop.
 final class HostClientRuntime implements ClientThread.Work, HostLinks.User {
     private static final long SWEEP_MILLIS = 20;
 
@@ -23,10 +23,10 @@ final class HostClientRuntime implements ClientThread.Work, HostLinks.User {
     private final GroupCalls.Shared shared;
     private final Map<String, GroupCalls> byName = new HashMap<>();
 
-    /** Every group that waits for an answer is among these. */
+    /** Includes every group that is waiting for a response. */
     private final Set<GroupCalls> busy = new LinkedHashSet<>();
 
-    /** These may have something new to send. */
+    /** The groups that may have new requests to send. */
     private final Set<GroupCalls> touched = new LinkedHashSet<>();
 
     private boolean sweeping;
@@ -47,7 +47,7 @@ final class HostClientRuntime implements ClientThread.Work, HostLinks.User {
         callbacks.loop().scheduleWithFixedDelay(this::lookAtIdle, nanos, nanos, TimeUnit.NANOSECONDS);
     }
 
-    /** Takes a call; {@link #flush} sends it. */
+    /** Queues a call; {@link #flush} sends it. */
     void add(String name, ClientCall<Object> call, boolean isNear) {
         if (closed) {
             ClientRuntime.endClosed(call);
@@ -108,7 +108,7 @@ final class HostClientRuntime implements ClientThread.Work, HostLinks.User {
         links.flush();
     }
 
-    /** What else a host says, who leads the catalog for instance, concerns no call. */
+    /** Dispatches a response to its group. Other messages, such as news of the catalog's leader, affect no call. */
     @Override
     public void onMessage(int host, ClientMessage message) throws WireException {
         if (message instanceof ClientMessage.Routed routed) {

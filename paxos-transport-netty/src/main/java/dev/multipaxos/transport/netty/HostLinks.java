@@ -16,19 +16,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A client's connections, one to each host. While it has none, a scout dials the addresses that the client was started
- * with, and becomes the connection to the host that answers. Owned by one event loop.
+ * A client's connections, one to each host. While there are none, a discovery connection ({@code scout}) tries the seed
+ * addresses, and becomes the connection to the first host that responds. Owned by one event loop.
  */
 final class HostLinks {
 
-    /** What the connections are for. */
+    /** Receives the events of the connections. */
     interface User {
         void onMessage(int host, ClientMessage message) throws WireException;
 
-        /** Messages have been handed over, or a host was reached. */
+        /** Called after a burst of messages has been delivered, or a host was connected. */
         void onBurstEnd();
 
-        /** Whatever was on its way to a host, or from it, may be lost. */
+        /** Called when a connection is lost. Any frames in flight to or from the host may be lost. */
         void onDisconnected(int host);
     }
 
@@ -45,13 +45,16 @@ final class HostLinks {
     private final NavigableSet<Integer> connected = new TreeSet<>();
     private @Nullable Link scout;
 
-    /** The first that was admitted knows the cluster to which all others must lead. */
+    /** The first admitted connection. It determines the cluster to which all other connections must belong. */
     private @Nullable ServerLink first;
 
-    /** The last change of the hosts that one of them has told of. */
+    /** The highest membership version that any host has reported. */
     private long version;
 
-    /** A connection that is closed in the middle of a message ends its burst at once. */
+    /**
+     * Whether a message is being handled. If the handler closes a connection, the end of its burst is reported
+     * reentrantly.
+     */
     private boolean reading;
 
     private boolean closed;
@@ -75,7 +78,7 @@ final class HostLinks {
         return loops.nanoTime();
     }
 
-    /** Looks for a host, unless one is connected. */
+    /** Starts discovery, unless a host is connected. */
     void search() {
         if (connected.isEmpty() && scout == null && !closed) {
             scout = dial(0);
@@ -91,18 +94,18 @@ final class HostLinks {
         return made;
     }
 
-    /** {@return the hosts to which frames can be sent; the caller must not change it} */
+    /** {@return the hosts to which frames can be sent} The caller must not modify the set. */
     NavigableSet<Integer> connected() {
         return connected;
     }
 
-    /** {@return why a host is not connected, or with 0 why none is, for people} */
+    /** {@return a human-readable reason why a host is not connected, or, for host 0, why no host is} */
     String trouble(int host) {
         Link to = host == 0 ? scout : links.get(host);
         return to == null ? "no address is known" : to.link.trouble();
     }
 
-    /** Queues a frame. {@return false if the host is not connected, or there is no room} */
+    /** Queues a frame. Returns false if the host is not connected or its queue is full. */
     boolean offer(int host, Bytes head, Bytes body) {
         Link to = links.get(host);
         return to != null && to.queue.offer(head, body) == WriteQueue.Offer.QUEUED;
@@ -116,7 +119,7 @@ final class HostLinks {
         links.values().forEach(to -> to.queue.flush());
     }
 
-    /** Hangs up for ever. */
+    /** Closes all connections permanently. */
     void close() {
         closed = true;
         List.copyOf(links.values()).forEach(to -> to.link.close());
@@ -157,7 +160,7 @@ final class HostLinks {
         private final WriteQueue queue = new WriteQueue(outboundBytesMax);
         private final ServerLink link;
 
-        /** It is 0 for the scout. */
+        /** The host id; 0 for the discovery connection. */
         private int host;
 
         Link(int host) {
@@ -180,7 +183,7 @@ final class HostLinks {
                     before.link.close();
                 }
             } else if (host != link.node()) {
-                link.failed("host " + link.node() + " answers in place of host " + host);
+                link.failed("host " + link.node() + " responded instead of host " + host);
                 return;
             }
             first = first == null ? link : first;
@@ -201,8 +204,8 @@ final class HostLinks {
                     user.onMessage(host, message);
                 }
             } catch (WireException e) {
-                LOG.warn("host {} sent what makes no sense: {}", host, e.getMessage());
-                link.failed("it sent what makes no sense");
+                LOG.warn("host {} sent a malformed message: {}", host, e.getMessage());
+                link.failed("it sent a malformed message");
             } finally {
                 reading = false;
             }

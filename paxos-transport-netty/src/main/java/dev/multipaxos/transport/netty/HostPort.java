@@ -5,19 +5,17 @@ import io.netty.util.NetUtil;
 import java.util.Locale;
 
 /**
- * Where something listens, before the name is resolved.
- *
- * @param host a name or a literal address in lower case; an IPv6 literal without its brackets, with its zone if it has one
- * @param port 0 to 65,535; 0 only to bind
+ * A network address whose host name is not yet resolved.
+ * @param host a name or a literal address in lower case; an IPv6 literal has no brackets and keeps its zone, if any
+ * @param port 0 to 65,535; 0 is valid only for binding
  */
 record HostPort(String host, int port) {
 
     private static final String FORM = "expected host:port, such as db1.example.com:7001, 10.0.0.1:7001 or [::1]:7001";
 
     /**
-     * Reads {@code host:port}, with blanks around it or without. Upper and lower case are one host.
-     *
-     * @throws IllegalArgumentException if it is something else; the message says what
+     * Parses {@code host:port}. Surrounding whitespace is ignored, and the host is case-insensitive.
+     * @throws IllegalArgumentException if the address is malformed; the message describes the problem
      */
     static HostPort parse(String given) {
         String text = given.strip();
@@ -36,7 +34,7 @@ record HostPort(String host, int port) {
         }
         int unseen = host.chars().filter(HostPort::isUnseen).findFirst().orElse(0);
         if (unseen != 0) { // such as the byte-order mark of a file
-            throw malformed(text, String.format(Locale.ROOT, "has a character that cannot be seen, U+%04X", unseen));
+            throw malformed(text, String.format(Locale.ROOT, "has an invisible character, U+%04X", unseen));
         }
         if (host.isEmpty()
                 || host.chars()
@@ -59,7 +57,7 @@ record HostPort(String host, int port) {
                 || (Character.isSpaceChar(character) && character != ' ');
     }
 
-    /** An IPv6 address may end with its zone, a network interface's name, which stays as it is. */
+    /** Converts the host to lower case, except for an IPv6 zone, which is the name of a network interface. */
     private static String lowerCase(String host) {
         int zone = host.indexOf('%');
         return zone < 0
@@ -68,14 +66,13 @@ record HostPort(String host, int port) {
     }
 
     /**
-     * Reads {@code host:port} of something that can be dialled.
-     *
-     * @throws IllegalArgumentException if it is something else, or if the port is 0
+     * Parses the {@code host:port} of a remote address.
+     * @throws IllegalArgumentException if the address is malformed or the port is 0
      */
     static HostPort parseRemote(String text) {
         HostPort parsed = parse(text);
         if (parsed.port == 0) {
-            throw malformed(text, "has port 0, which cannot be dialled");
+            throw malformed(text, "has port 0, which is not valid for connecting");
         }
         return parsed;
     }

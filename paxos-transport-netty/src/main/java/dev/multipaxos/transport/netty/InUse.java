@@ -13,13 +13,12 @@ import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What one reading of the files has given.
- *
+ * The TLS state that was loaded from one version of the files.
  * @param credentials the key and the certificates
- * @param names whom the own certificate names
- * @param believed judges the certificates of others
- * @param accepts makes TLS for those who dial this side
- * @param dials makes TLS for those whom this side dials
+ * @param names the identities in this process's certificate
+ * @param believed validates peer certificates
+ * @param accepts the TLS context for inbound connections
+ * @param dials the TLS context for outbound connections
  */
 record InUse(Credentials credentials, CertificateNames names, Believed believed, SslContext accepts, SslContext dials) {
 
@@ -32,9 +31,8 @@ record InUse(Credentials credentials, CertificateNames names, Believed believed,
     private static final SslProvider PROVIDER = SslProvider.JDK;
 
     /**
-     * Makes sense of files.
-     *
-     * @throws IOException if they make none; the message says what to do
+     * Parses the contents of the files.
+     * @throws IOException if a file is invalid; the message gives the remedy
      */
     static InUse of(TlsFiles files, List<byte[]> contents) throws IOException {
         Credentials credentials = files.read(contents);
@@ -56,13 +54,14 @@ record InUse(Credentials credentials, CertificateNames names, Believed believed,
                     .build();
             return new InUse(credentials, names, believed, accepts, dials);
         } catch (GeneralSecurityException | SSLException | IllegalArgumentException e) {
-            throw new IOException("TLS cannot be had with " + files.paths() + ": " + e.getMessage(), e);
+            throw new IOException("cannot set up TLS with " + files.paths() + ": " + e.getMessage(), e);
         }
     }
 
     /**
-     * {@return why others refuse the own certificate; null if they do not, as far as this side can tell} Members
-     * believe the same authorities. They may know a client by one that the client itself does not need.
+     * {@return why peers would reject this process's certificate; null if no reason is detectable locally} All members
+     * trust the same CAs, so a node's chain is fully validated. A client's certificate may come from a CA that the
+     * client itself does not trust, so only its dates are checked.
      */
     @Nullable
     String flaw() {

@@ -14,7 +14,7 @@ import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 
-/** A key and certificates in a key store of Java. */
+/** A key and certificates in a Java key store. */
 final class KeyStoreFile implements TlsFiles {
 
     private final Path file;
@@ -47,7 +47,9 @@ final class KeyStoreFile implements TlsFiles {
             return read(store);
         } catch (UnrecoverableKeyException e) {
             throw new IOException(
-                    "the key in " + file + " has another password than the key store: give both the same", e);
+                    "the key in " + file
+                            + " has a different password than the key store: use the same password for both",
+                    e);
         } catch (GeneralSecurityException e) {
             throw new IOException("the key store " + file + " cannot be read: " + e.getMessage(), e);
         }
@@ -55,17 +57,17 @@ final class KeyStoreFile implements TlsFiles {
 
     private KeyStore open(byte[] content) throws IOException {
         if (new PemFile(file, content).isPem()) {
-            throw new IOException(file + " is no key store but a PEM file, which Tls.pem reads");
+            throw new IOException(file + " is a PEM file, not a key store: use Tls.pem");
         }
         try {
-            KeyStore store = KeyStore.getInstance("PKCS12"); // Java's reads JKS as well
+            KeyStore store = KeyStore.getInstance("PKCS12"); // The JDK's PKCS12 implementation also reads JKS.
             store.load(new ByteArrayInputStream(content), password);
             return store;
         } catch (GeneralSecurityException | IOException e) {
             throw new IOException(
                     e.getCause() instanceof UnrecoverableKeyException
                             ? "the password of the key store " + file + " is wrong"
-                            : file + " is no key store, or is damaged: " + e.getMessage(),
+                            : file + " is not a key store, or is corrupt: " + e.getMessage(),
                     e);
         }
     }
@@ -82,8 +84,9 @@ final class KeyStoreFile implements TlsFiles {
         }
         if (keys.size() != 1 || authorities.isEmpty()) {
             throw new IOException("the key store " + file + " has the keys " + keys + " and " + authorities.size()
-                    + " trusted certificates: one key is needed, and the certificate of the authority that signs the"
-                    + " others', which keytool -importcert -alias ca -file ca.pem adds");
+                    + " trusted certificates, but needs exactly one key and the certificate of the CA that"
+                    + " signs the peers' certificates. Add the latter with keytool -importcert -alias ca"
+                    + " -file ca.pem");
         }
         Certificate[] chain = store.getCertificateChain(keys.get(0));
         if (!(store.getKey(keys.get(0), password) instanceof PrivateKey key) || chain == null) {

@@ -60,6 +60,6 @@ final class ListCall extends MembersCall<MemberList> {
     @Override
     void expire(String last) {
         fail(new PaxosException.Unavailable(
-                "no answer before the deadline. Last trouble: " + (trouble.isEmpty() ? last : trouble)));
+                "no response before the deadline. Last error: " + (trouble.isEmpty() ? last : trouble)));
     }
 }

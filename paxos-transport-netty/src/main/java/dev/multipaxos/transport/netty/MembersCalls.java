@@ -11,10 +11,10 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a client is asked to do about the members. A change is said to the leader again and again, since a leader
- * forgets what is not repeated, until it has taken effect or never will.
+ * A client's pending membership calls. A leader forgets a change request that is not repeated, so the request is resent
+ * periodically until it has taken effect or never will.
  *
- * <p>Owned by one event loop.
+ * Owned by one event loop.
  */
 final class MembersCalls {
 
@@ -24,9 +24,9 @@ final class MembersCalls {
     private final WriteQueue writeQueue;
     private final List<MembersCall<?>> open = new ArrayList<>();
     private long askedNanos;
-    /** Since when a question has had no answer; 0: each has one. */
+    /** When the oldest unanswered request was sent; 0 if there is none. */
     private long silentSinceNanos;
-    /** What the member that is connected has said last. */
+    /** The latest description from the connected member. */
     private ClientMessage.@Nullable Description known;
 
     MembersCalls(ServerLink link, WriteQueue writeQueue) {
@@ -41,14 +41,14 @@ final class MembersCalls {
 
     void add(MembersCall<?> call) {
         open.add(call);
-        askedNanos = link.nanoTime() - ASK_NANOS; // at once
+        askedNanos = link.nanoTime() - ASK_NANOS; // Makes the next request due immediately.
         ClientMessage.Description last = known;
         if (last != null) {
             read(last);
         }
     }
 
-    /** A member is connected: it tells who the members are, now and whenever that changes. */
+    /** Requests the membership from a newly connected member, which then also reports every change. */
     void onConnected() {
         if (link.knowsChanges()) {
             offer(new ClientMessage.Describe(0));
@@ -61,7 +61,7 @@ final class MembersCalls {
         silentSinceNanos = 0;
     }
 
-    /** Repeats what is wanted. */
+    /** Sends or resends the requests of the pending calls when they are due. */
     void send(long now) {
         if (open.isEmpty() || now - askedNanos < ASK_NANOS) {
             return;
@@ -71,7 +71,8 @@ final class MembersCalls {
                 call.waits(
                         link.node(),
                         "node " + link.node()
-                                + " runs a version of the library that does not know changes of the members: upgrade it");
+                                + " runs a version of the library that does not support membership changes: upgrade"
+                                + " it");
                 continue;
             }
             ClientMessage question = call.question(link.node());
@@ -86,7 +87,7 @@ final class MembersCalls {
         return writeQueue.offer(ClientCodec.head(question), ClientCodec.body(question)) == WriteQueue.Offer.QUEUED;
     }
 
-    /** {@return for how long a question has had no answer} */
+    /** {@return how long the oldest unanswered request has been waiting} */
     long silentNanos(long now) {
         return silentSinceNanos == 0 ? 0 : now - silentSinceNanos;
     }
@@ -107,12 +108,12 @@ final class MembersCalls {
         forEach(call -> call.heard(link.node(), said));
     }
 
-    /** The member does not lead. */
+    /** Handles a report that the connected member is not the leader. */
     void onNotLeader(int leader) {
         silentSinceNanos = 0;
         forEach(call -> {
             call.refused(link.node());
-            call.waits(leader, leader == 0 ? "nobody leads" : "node " + leader + ", which leads, is not reached");
+            call.waits(leader, leader == 0 ? "there is no leader" : "the leader, node " + leader + ", is unreachable");
         });
     }
 
@@ -121,7 +122,7 @@ final class MembersCalls {
         open.removeIf(MembersCall::hasEnded);
     }
 
-    /** Forgets the calls that a test ends. */
+    /** Removes the calls for which the predicate returns true. The predicate must end those calls. */
     void removeIf(Predicate<MembersCall<?>> ends) {
         open.removeIf(ends);
     }

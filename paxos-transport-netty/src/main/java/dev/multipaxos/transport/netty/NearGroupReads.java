@@ -6,39 +6,46 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * A client's reads of one group that go to the nearest host: the first to say that the group runs there, when all are
- * asked at once. If none says so, the reads go the way of the group's other calls. Only reads start such a race, so an
- * idle client sends nothing. Owned by one event loop.
+ * A client's reads of one group that go to the nearest host. That host is selected by a race: the client sends a locate
+ * request to all hosts in parallel, and the first to report that it runs the group wins. If no host does, the reads
+ * take the same route as the group's other calls. Only reads start a race, so an idle client sends no requests. Owned
+ * by one event loop.
  */
 final class NearGroupReads implements Route {
 
-    /** While reads are answered the race is repeated so often: a nearer host may have come, or got the group. */
+    /**
+     * The interval at which the race is repeated while reads succeed. A nearer host may have become reachable, or may
+     * have received a replica of the group.
+     */
     private static final long RACE_EVERY_NANOS = 1_000_000_000L;
 
-    /** A host whose state machine hangs still wins races, so one that has failed a read is left out for so long. */
+    /** How long a host that failed a read is excluded from races. A host whose state machine hangs would still win. */
     private static final long LEFT_OUT_NANOS = 10_000_000_000L;
 
     private final String name;
     private final GroupCalls group;
     private final GroupCalls.Shared shared;
 
-    /** Those that are away are all at {@link #host}. */
+    /** The pending reads. All reads in flight were sent to {@link #host}. */
     private final QueryCalls<Object> queries;
 
-    /** These may still win; there are some exactly while {@link #question} is not 0. */
+    /** The hosts that may still win the race. The set is non-empty exactly while {@link #question} is not 0. */
     private final Set<Integer> runners = new HashSet<>();
 
     private final Set<Integer> leftOut = new HashSet<>();
     private List<Integer> hosts = List.of();
 
-    // Each of these is 0 if there is none: where reads go, and the question of the open race.
+    // The host that receives reads, and the request id of the current race. Each is 0 if there is none.
     private int host;
     private long question;
 
     private long racedNanos;
     private long leftOutNanos;
 
-    /** Whether the host was sent a read since its last answer, and when first. That outlasts the read's deadline. */
+    /**
+     * Whether the host was sent a read since its last response, and when the first such read was sent. This state
+     * outlives the read's deadline.
+     */
     private boolean owes;
 
     private long owesSinceNanos;
@@ -58,12 +65,12 @@ final class NearGroupReads implements Route {
         return question != 0 || !queries.isEmpty();
     }
 
-    /** {@return whether it was not used for long} */
+    /** {@return whether no read has been served for the idle time} */
     boolean isIdle(long now) {
         return host == 0 || now - racedNanos > shared.idleNanos + RACE_EVERY_NANOS;
     }
 
-    /** Sends what can be sent, or asks where to. */
+    /** Sends the pending reads, or starts a race if no host is selected. */
     void send(long now) {
         if (queries.isEmpty()) {
             return;
@@ -106,7 +113,7 @@ final class NearGroupReads implements Route {
         return id == question;
     }
 
-    /** A host is the first to say that the group runs there. */
+    /** Selects the first host that reported that it runs the group. */
     void onWon(int by, List<Integer> where) {
         if (by != host) {
             forgetHost();
@@ -116,7 +123,9 @@ final class NearGroupReads implements Route {
         endRace();
     }
 
-    /** A host says that it does not. Nobody waits for those that it does not name. */
+    /**
+     * Handles a host's report that it does not run the group. Hosts that the report does not list also leave the race.
+     */
     void onAbsent(int from, List<Integer> where) {
         runners.retainAll(where);
         dropOut(from);
@@ -129,7 +138,10 @@ final class NearGroupReads implements Route {
         }
     }
 
-    /** The other calls know how to wait for a group, and when to fail because it is gone or has stopped. */
+    /**
+     * Ends the race without a winner. If no host is selected, the reads join the group's other calls, whose route waits
+     * for the group and fails them if it was removed or has stopped.
+     */
     private void giveUp(long now) {
         endRace();
         if (host == 0) {
@@ -147,7 +159,7 @@ final class NearGroupReads implements Route {
         runners.clear();
     }
 
-    /** The reads that are open wait for a new race. */
+    /** Deselects the host. The pending reads wait for a new race. */
     void forgetHost() {
         host = 0;
         owes = false;
@@ -155,16 +167,16 @@ final class NearGroupReads implements Route {
         endRace();
     }
 
-    // ---- answers
+    // ---- responses
 
-    /** {@return whether it answers one of these reads} */
+    /** Handles a query result, and returns whether it belongs to one of these reads. */
     boolean onResult(int from, ClientMessage.QueryResult result) {
         if (from == host) {
             owes = false;
         }
         boolean isOwn = queries.isAway(result.id());
         if (isOwn && result.slot() == 0 && result.status() == ClientMessage.Status.OK) {
-            // It has executed nothing: the group may be moving there, and its state be still to come.
+            // The host has executed no slot. The group may be moving there and its state may not have arrived yet.
             forgetHost();
             giveUp(shared.links.nanoTime());
         } else {
@@ -173,7 +185,7 @@ final class NearGroupReads implements Route {
         return isOwn;
     }
 
-    /** These reads need no leader, but a host says the same if the group has left it. */
+    /** These reads need no leader, but a host also sends this message when the group has left it. */
     void onNotLeader(int from, long frame) {
         if (from == host && (frame == 0 || queries.isAway(frame))) {
             forgetHost();
@@ -193,13 +205,13 @@ final class NearGroupReads implements Route {
             giveUp(now);
         }
         if ((owes && now - owesSinceNanos > shared.retryNanos) || queries.isLeftAlone(now, 2 * shared.retryNanos)) {
-            leave("it does not answer");
-        } else if (queries.isHalfOver(now)) { // A host that is only far away wins again, and keeps the read.
+            leave("it does not respond");
+        } else if (queries.isHalfOver(now)) { // A host that is merely distant wins again and keeps the read.
             race(now);
         }
     }
 
-    // ---- the way to the host
+    // ---- the route to the host
 
     @Override
     public boolean isConnected() {

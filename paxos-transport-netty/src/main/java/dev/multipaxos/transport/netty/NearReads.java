@@ -6,13 +6,12 @@ import java.util.Collection;
 import java.util.function.Predicate;
 
 /**
- * The reads of a client that any member can answer: on a connection of their own, to the member that is nearest. Where
- * an answer takes too long, since the member lags for instance, all of them move on to the next one. Nobody is dialled
- * before the first read.
+ * A client's reads that any member can serve. They use a separate connection to the nearest member. If a response takes
+ * too long, for example because the member lags, all reads move to the next member. No connection is opened before the
+ * first read.
  *
- * <p>Owned by one event loop.
- *
- * @param <R> answers
+ * Owned by one event loop.
+ * @param <R> the result type
  */
 final class NearReads<R> implements ServerLink.User {
 
@@ -26,16 +25,15 @@ final class NearReads<R> implements ServerLink.User {
     private boolean reading;
 
     /**
-     * Makes it, and dials nobody yet.
-     *
-     * @param settings the client's
-     * @param loops its threads
-     * @param loop the one that owns this
-     * @param resolver finds addresses
-     * @param outboundBytesMax how much may wait to be sent
+     * Creates an instance without connecting.
+     * @param settings the client's settings
+     * @param loops the client's event loops
+     * @param loop the event loop that owns this object
+     * @param resolver resolves host names
+     * @param outboundBytesMax the maximum number of bytes queued for sending
      * @param leader the connection to the leader
-     * @param changes what this client has heard of the members
-     * @param tell completes the calls that have ended
+     * @param changes the membership version that this client has seen
+     * @param tell completes the futures of finished calls
      */
     NearReads(
             ClientSettings settings,
@@ -60,12 +58,12 @@ final class NearReads<R> implements ServerLink.User {
         return queries.isEmpty();
     }
 
-    /** {@return what went wrong last, for people} */
+    /** {@return a description of the last error} */
     String trouble() {
         return link.trouble();
     }
 
-    /** Takes a read; {@link #flush} sends it. */
+    /** Queues a read; {@link #flush} sends it. */
     void add(ClientCall<R> query) {
         queries.add(query);
         if (!started) {
@@ -74,35 +72,35 @@ final class NearReads<R> implements ServerLink.User {
         }
     }
 
-    /** Another connection was told where the members are. */
+    /** Records the member addresses that another connection received. */
     void learn(Collection<HostPort> members) {
         link.servers().learn(members);
     }
 
-    /** Sends whatever can be sent now. */
+    /** Sends all reads that can be sent now. */
     void flush(long now) {
         if (link.isReady(now) && changes.isBehind()) {
-            link.failed("it does not know the latest change of the members");
+            link.failed("it does not know the latest membership change");
         } else if (link.isReady(now)) {
             queries.send(now);
             writeQueue.flush();
         }
     }
 
-    /** Moves on, if a member has left a read without an answer for too long. */
+    /** Switches to another member if a read has timed out. */
     void onTime(long now, long retryNanos) {
         if (link.isConnected() && queries.isLeftAlone(now, retryNanos)) {
-            link.failed("it has left a read without an answer: perhaps it lags");
+            link.failed("it did not respond to a read, and may be lagging");
         }
         flush(now);
     }
 
-    /** Forgets the calls that a test ends. */
+    /** Removes the calls for which the predicate returns true. The predicate must end those calls. */
     void removeIf(Predicate<ClientCall<R>> ends) {
         queries.removeIf(ends);
     }
 
-    /** Hangs up for ever. */
+    /** Closes the connection permanently. */
     void close() {
         link.close();
     }
@@ -110,7 +108,7 @@ final class NearReads<R> implements ServerLink.User {
     @Override
     public void onConnected() {
         changes.connected(link.knowsChanges());
-        if (link.knowsChanges()) { // the first question: its answer comes before all others
+        if (link.knowsChanges()) { // This request goes first, so its response precedes all others.
             frames.offer(new ClientMessage.Describe(0));
         }
         flush(link.nanoTime());
@@ -142,13 +140,13 @@ final class NearReads<R> implements ServerLink.User {
                 queries.onResult(result);
             } else if (message instanceof ClientMessage.Description members) {
                 if (!changes.hear(members)) {
-                    link.failed("it belongs to another cluster than the servers before");
+                    link.failed("it belongs to a different cluster than the previous servers");
                 }
                 flush(link.nanoTime());
             } else if (message instanceof ClientMessage.NotLeader refusal && refusal.id() != 0) {
-                // it has no state to answer from, or cannot confirm it
+                // The member has no state to read from, or cannot confirm that its state is fresh enough.
                 queries.onRefused(refusal.id());
-                link.failed("it cannot answer a read");
+                link.failed("it cannot serve reads");
             }
         } finally {
             reading = false;

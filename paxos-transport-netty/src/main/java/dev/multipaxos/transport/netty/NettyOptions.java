@@ -255,9 +255,8 @@ public record NettyOptions(
         private Builder() {}
 
         /**
-         * Sets {@link NettyOptions#handshakeDeadline}; 5 s if it is not called.
-         *
-         * @param handshakeDeadline the deadline
+         * Sets {@link NettyOptions#handshakeDeadline}. The default is 5 s.
+         * @param handshakeDeadline the timeout
          * @return this
          */
         public Builder handshakeDeadline(Duration handshakeDeadline) {
@@ -266,8 +265,7 @@ public record NettyOptions(
         }
 
         /**
-         * Sets {@link NettyOptions#pingInterval}; 5 s if it is not called.
-         *
+         * Sets {@link NettyOptions#pingInterval}. The default is 5 s.
          * @param pingInterval the interval
          * @return this
          */
@@ -277,9 +275,8 @@ public record NettyOptions(
         }
 
         /**
-         * Sets {@link NettyOptions#peerOutboundBytesMax}; 16 MiB if it is not called.
-         *
-         * @param peerOutboundBytesMax bytes
+         * Sets {@link NettyOptions#peerOutboundBytesMax}. The default is 16 MiB.
+         * @param peerOutboundBytesMax the limit in bytes
          * @return this
          */
         public Builder peerOutboundBytesMax(int peerOutboundBytesMax) {
@@ -288,9 +285,8 @@ public record NettyOptions(
         }
 
         /**
-         * Sets {@link NettyOptions#clientOutboundBytesMax}; 8 MiB if it is not called.
-         *
-         * @param clientOutboundBytesMax bytes
+         * Sets {@link NettyOptions#clientOutboundBytesMax}. The default is 8 MiB.
+         * @param clientOutboundBytesMax the limit in bytes
          * @return this
          */
         public Builder clientOutboundBytesMax(int clientOutboundBytesMax) {
@@ -299,9 +295,8 @@ public record NettyOptions(
         }
 
         /**
-         * Sets {@link NettyOptions#clientConnectionsMax}; 1,024 if it is not called.
-         *
-         * @param clientConnectionsMax how many, 0 to serve none
+         * Sets {@link NettyOptions#clientConnectionsMax}. The default is 1,024.
+         * @param clientConnectionsMax the limit, or 0 to serve no clients
          * @return this
          */
         public Builder clientConnectionsMax(int clientConnectionsMax) {
@@ -323,9 +318,8 @@ public record NettyOptions(
         }
 
         /**
-         * Sets {@link NettyOptions#bulkIdle}; 10 s if it is not called.
-         *
-         * @param bulkIdle the time
+         * Sets {@link NettyOptions#bulkIdle}. The default is 10 s.
+         * @param bulkIdle the idle time
          * @return this
          */
         public Builder bulkIdle(Duration bulkIdle) {
@@ -334,9 +328,8 @@ public record NettyOptions(
         }
 
         /**
-         * Sets {@link NettyOptions#eventLoopThreads}; 1 if it is not called.
-         *
-         * @param eventLoopThreads how many
+         * Sets {@link NettyOptions#eventLoopThreads}. The default is 1.
+         * @param eventLoopThreads the number of threads
          * @return this
          */
         public Builder eventLoopThreads(int eventLoopThreads) {
@@ -345,9 +338,8 @@ public record NettyOptions(
         }
 
         /**
-         * Sets {@link NettyOptions#sharesThread}; true if it is not called.
-         *
-         * @param sharesThread false for a thread of the node's own
+         * Sets {@link NettyOptions#sharesThread}. The default is true.
+         * @param sharesThread false to give the node its own thread
          * @return this
          */
         public Builder sharesThread(boolean sharesThread) {
@@ -356,9 +348,8 @@ public record NettyOptions(
         }
 
         /**
-         * Sets {@link NettyOptions#nativeEpoll}; true if it is not called.
-         *
-         * @param nativeEpoll false for NIO everywhere
+         * Sets {@link NettyOptions#nativeEpoll}. The default is true.
+         * @param nativeEpoll false to use Java NIO on all platforms
          * @return this
          */
         public Builder nativeEpoll(boolean nativeEpoll) {

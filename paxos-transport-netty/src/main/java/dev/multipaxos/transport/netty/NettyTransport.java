@@ -23,39 +23,44 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The transport over TCP. Each pair of nodes has two connections: a node sends on the one that it dialled, and receives
- * on the one that the other dialled; while it sends long frames, or bulk, it dials another for each. Clients dial the
- * same port, and are answered on their connection.
+ * The TCP transport. Each pair of nodes has two connections: a node sends on the connection that it opened, and
+ * receives on the one that its peer opened. While a node sends long frames or bulk data, it opens an additional
+ * connection for each. Clients connect to the same port and receive responses on their own connection.
  *
- * <p>A frame is refused before anything is allocated for it if its length is over the limit, and a connection is closed at the
- * first frame whose checksum is wrong. Until both sides are admitted the limit is 64 KiB, whatever the frames' limit is. A
- * connection that is silent for three ping intervals is closed. The layout is described in {@code docs/internals/transport.md}.
+ * A frame whose length exceeds the limit is rejected before any memory is allocated for it, and the first checksum
+ * mismatch closes the connection. Until the handshake completes on both sides, the limit is 64 KiB regardless of the
+ * configured frame size. A connection that receives no data for three ping intervals is closed. The frame layout is
+ * described in {@code docs/internals/transport.md}.
  *
- * <p><b>Threads.</b> {@link NettyOptions#eventLoopThreads} threads named {@code paxos-netty-N}, and one for looking names up,
- * {@code paxos-netty-resolver}, which exists while there are names to look up. The methods may be called by any thread and do
- * not block, {@link #start} and {@link #close} apart, which these threads must not call.
+ * <b>Threads.</b> The transport runs {@link NettyOptions#eventLoopThreads} threads named {@code paxos-netty-N}, and the
+ * thread {@code paxos-netty-resolver} while there are host names to resolve. All methods may be called from any thread
+ * and do not block, except {@link #start} and {@link #close}, which block and must not be called from the transport's
+ * own threads.
  *
- * <p>A transport is used once: it is started, and closed.
+ * A transport cannot be restarted after it is closed.
  */
-@SuppressWarnings("FutureReturnValueIgnored") // what fails closes the channel, and that is heard
+@SuppressWarnings("FutureReturnValueIgnored") // A failed operation closes the channel, and the close is handled.
 public final class NettyTransport implements Transport {
 
     private static final Logger LOG = LoggerFactory.getLogger(NettyTransport.class);
 
     private final NettyOptions options;
     private final @Nullable Tls tls;
-    private final @Nullable Authorizer authorizer; // null: clients may do everything
+    private final @Nullable Authorizer authorizer; // null if clients are unrestricted
     private final Complaints complaints = new Complaints(LOG);
     private final ConcurrentHashMap<Integer, Peer> peers = new ConcurrentHashMap<>();
-    private final Set<Question> questions = ConcurrentHashMap.newKeySet(); // open; added to while `sending` is held
+    private final Set<Question> questions = ConcurrentHashMap.newKeySet(); // pending; additions hold `sending`
 
-    /** Guards the write queues and their list, so that a close at any time loses no buffer. Never contended in normal use. */
+    /**
+     * Guards the write queues and their list, so that a concurrent close leaks no buffer. It is uncontended in normal
+     * use.
+     */
     private final Object sending = new Object();
 
     private final List<WriteQueue> unflushed = new ArrayList<>();
     private volatile int frameBytesMax;
     private boolean closed;
-    private volatile @Nullable Certificates certificates; // null: without TLS, or not read yet; written under this
+    private volatile @Nullable Certificates certificates; // null without TLS or until loaded; writes hold this lock
 
     private volatile @Nullable Running running;
 
@@ -71,9 +76,8 @@ public final class NettyTransport implements Transport {
     }
 
     /**
-     * Makes a transport.
-     *
-     * @param options how it behaves
+     * Creates a plaintext transport.
+     * @param options the transport's settings
      * @return the transport, to be started by the node
      */
     public static NettyTransport tcp(NettyOptions options) {
@@ -81,9 +85,8 @@ public final class NettyTransport implements Transport {
     }
 
     /**
-     * Makes a transport with TLS and the default options.
-     *
-     * @param tls who this node is, and whom it believes
+     * Creates a transport with mutual TLS and the default options.
+     * @param tls the node's identity and the certificates that it trusts
      * @return the transport, to be started by the node
      */
     public static NettyTransport tls(Tls tls) {
@@ -91,10 +94,9 @@ public final class NettyTransport implements Transport {
     }
 
     /**
-     * Makes a transport with TLS. Both sides of each connection show a certificate.
-     *
-     * @param tls who this node is, and whom it believes
-     * @param options how it behaves
+     * Creates a transport with mutual TLS: both sides of each connection present a certificate.
+     * @param tls the node's identity and the certificates that it trusts
+     * @param options the transport's settings
      * @return the transport, to be started by the node
      */
     public static NettyTransport tls(Tls tls, NettyOptions options) {
@@ -102,10 +104,10 @@ public final class NettyTransport implements Transport {
     }
 
     /**
-     * Says what clients may do. Unless called, they may do everything. Called before the transport is given to a node.
-     *
-     * @param authorizer judges them. Without TLS it is told no names
-     * @return another transport, to be started in place of this one
+     * Restricts the operations that clients may perform. By default, clients are unrestricted. Call this method before
+     * passing the transport to a node.
+     * @param authorizer authorizes each client request; without TLS it receives no client names
+     * @return a new transport, to be started instead of this one
      */
     public NettyTransport withAuthorizer(Authorizer authorizer) {
         return new NettyTransport(options, tls, Objects.requireNonNull(authorizer, "authorizer"));
@@ -123,7 +125,7 @@ public final class NettyTransport implements Transport {
         return loaded == null ? CertificateStatus.NONE : loaded.status();
     }
 
-    /** {@return the certificates, which are read when they are needed first; null without TLS} */
+    /** {@return the certificates, which are loaded on first use; null without TLS} */
     synchronized @Nullable Certificates loadCertificates() throws IOException {
         if (certificates == null && tls != null) {
             certificates = new Certificates(tls, "paxos-netty-tls");
@@ -133,9 +135,9 @@ public final class NettyTransport implements Transport {
 
     /**
      * {@inheritDoc}
-     *
-     * @throws IllegalArgumentException if the address is malformed, or the largest frame does not fit the options
-     * @throws IllegalStateException if it was started or closed before
+     * @throws IllegalArgumentException if the address is malformed, or the largest frame exceeds the outbound limits in
+     *     the options
+     * @throws IllegalStateException if the transport was already started or closed
      */
     @Override
     public synchronized int start(String bind, int frameBytesMax, Receiver receiver) throws IOException {
@@ -143,8 +145,8 @@ public final class NettyTransport implements Transport {
         checkLimits(frameBytesMax);
         synchronized (sending) {
             if (closed || running != null) {
-                throw new IllegalStateException("a transport is started once, and this one was "
-                        + (closed ? "closed" : "started already") + ": make another");
+                throw new IllegalStateException("a transport can be started only once, and this one was "
+                        + (closed ? "closed" : "started already") + ": create a new one");
             }
             this.frameBytesMax = frameBytesMax;
         }
@@ -235,8 +237,7 @@ public final class NettyTransport implements Transport {
     /**
      * {@inheritDoc}
      *
-     * <p>Called again with another address, the node is dialled there from now on.
-     *
+     * If called again with a different address, the transport connects to the new address from then on.
      * @throws IllegalArgumentException if the address is malformed
      * @throws IllegalStateException if the transport is not running
      */
@@ -267,7 +268,7 @@ public final class NettyTransport implements Transport {
         }
     }
 
-    /** {@return a node that is to be connected; null if this one is not} */
+    /** {@return the peer if the transport should be connected to it; otherwise null} */
     private @Nullable Peer peer(int node) {
         Peer peer = peers.get(node);
         return peer != null && peer.isWanted() ? peer : null;
@@ -276,9 +277,8 @@ public final class NettyTransport implements Transport {
     /**
      * {@inheritDoc}
      *
-     * <p>An answer, or the failure, comes within twice {@link NettyOptions#handshakeDeadline}.
-     *
-     * @throws IllegalArgumentException if the address is malformed, or the question larger than the limit
+     * The response or failure is reported within twice {@link NettyOptions#handshakeDeadline}.
+     * @throws IllegalArgumentException if the address is malformed, or the request is larger than the frame limit
      * @throws IllegalStateException if the transport is not running
      */
     @Override
@@ -348,7 +348,7 @@ public final class NettyTransport implements Transport {
                 writeQueue.discard();
                 client.drop();
                 client.complain("client " + client.remote() + " reads too slowly: " + writeQueue.queuedBytes()
-                        + " bytes wait for it (option clientOutboundBytesMax); closed");
+                        + " bytes are queued for it (option clientOutboundBytesMax); closed");
             }
             return offer == WriteQueue.Offer.QUEUED;
         }
@@ -401,23 +401,22 @@ public final class NettyTransport implements Transport {
         }
     }
 
-    /** {@inheritDoc} It is the first of those that serve connections, if {@link NettyOptions#sharesThread}. */
+    /** {@inheritDoc} This transport offers its first I/O thread if {@link NettyOptions#sharesThread} is set. */
     @Override
     public @Nullable Host host() {
         return options.sharesThread() ? running().loops().host() : null;
     }
 
     /**
-     * Pushes what was queued as far as the sockets take it, closes every connection and joins every thread. While it runs the
-     * receiver may still be called; afterwards it is not. Does nothing when called again.
-     *
-     * @throws IllegalStateException if it is called by one of the transport's own threads
+     * Writes as much queued data as the sockets accept, closes every connection and joins every thread. The receiver
+     * may be called until this method returns, but not afterwards. Further calls have no effect.
+     * @throws IllegalStateException if called from one of the transport's own threads
      */
     @Override
     public void close() {
         Running now = running;
         if (now != null) {
-            now.loops().checkOutside(); // before anything is waited for: another thread that closes waits for this one
+            now.loops().checkOutside(); // Check before locking: another closing thread may be waiting for this one.
         }
         closeOutside();
     }
