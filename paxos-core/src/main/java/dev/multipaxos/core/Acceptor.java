@@ -21,7 +21,7 @@ final class Acceptor {
     private final Learner learner;
     private final Compaction compaction;
 
-    private Ballot promised; // never below the ballot of an entry in the log
+    private Ballot promised; // This ballot is never lower than the ballot of an entry in the log.
 
     // The votes of this turn, which are sent together at its end. Empty between turns.
     private SlotRanges voted = SlotRanges.EMPTY;
@@ -40,7 +40,8 @@ final class Acceptor {
     }
 
     /**
-     * Responds from the current state, to retries as to the first request, starting where the candidate's data ends.
+     * Responds from the current state, starting at the first slot that the candidate still needs. A retry is handled
+     * like the first request.
      */
     void onPrepare(int from, Prepare message, Effects effects) {
         if (message.ballot().isBelow(promised)) {
@@ -55,7 +56,7 @@ final class Acceptor {
         UnknownSlots unknown = log.unknown().within(Math.max(covered, learner.chosenUpTo() + 1), Long.MAX_VALUE);
         Answer answer = new Answer(from, message, effects);
         List<Unknown> before =
-                // ranges lost since the last chunk; no chunk covers them, and the next one lists them
+                // These ranges were lost since the last chunk. No chunk covers them, and the next chunk lists them.
                 new ArrayList<>();
         for (Unknown lost : unknown.ranges()) {
             if (covered < lost.first()) {
@@ -85,14 +86,14 @@ final class Acceptor {
     }
 
     /**
-     * The chunked response to a {@code Prepare}. Its size is limited to what every transport can buffer, because a
-     * transport would drop the same part of a longer response on every retry.
+     * The chunked response to a {@code Prepare}. Its size is limited to the amount that every transport can buffer,
+     * because a transport would drop the same part of a longer response on every retry.
      */
     private final class Answer {
         private final int to;
         private final Prepare asked;
         private final Effects effects;
-        private long told; // bytes
+        private long told; // The number of bytes sent so far.
 
         Answer(int to, Prepare asked, Effects effects) {
             this.to = to;
@@ -156,11 +157,11 @@ final class Acceptor {
             return;
         }
         if (slot <= log.base() || isOtherwiseChosen(slot, message.value())) {
-            vote(ballot, SlotRanges.EMPTY, effects); // the leader fetches the chosen value and compares it
+            vote(ballot, SlotRanges.EMPTY, effects); // The leader will fetch the chosen value and compare it.
             return;
         }
         if (slot > log.end()) {
-            return; // never grow the log to a slot number from the network; the watermark triggers catch-up
+            return; // Never grow the log to a slot number from the network. The watermark triggers catch-up.
         }
         if (log.isVotedAt(slot, ballot)) {
             Invariants.oneValuePerBallot(slot, ballot, log.value(slot), message.value());
@@ -209,7 +210,7 @@ final class Acceptor {
         if (votedAt.equals(Ballot.ZERO)) {
             return;
         }
-        learner.recordChosenUpTo(effects); // shares the fsync of the votes
+        learner.recordChosenUpTo(effects); // This record shares the fsync of the votes.
         effects.send(votedAt.node(), new Accepted(votedAt, voted, learner.chosenUpTo()));
         voted = SlotRanges.EMPTY;
         votedAt = Ballot.ZERO;

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record Ballot(long round, int node) implements Comparable<Ballot> {
 
-    /** Lower than every ballot that is used. */
+    /** A ballot that is lower than every ballot in use. */
     public static final Ballot ZERO = new Ballot(0, 0);
 
     /**
@@ -21,7 +21,7 @@ public record Ballot(long round, int node) implements Comparable<Ballot> {
      */
     public Ballot {
         if (round < 0 || node < 0 || (round == 0) != (node == 0)) {
-            throw new IllegalArgumentException("no ballot: round " + round + ", node " + node);
+            throw new IllegalArgumentException("invalid ballot: round " + round + ", node " + node);
         }
     }
 

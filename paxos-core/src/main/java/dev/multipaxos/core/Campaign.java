@@ -63,7 +63,8 @@ final class Campaign {
                 }
             }
             case PRE_VOTING -> {
-                prepareIfPreVoted(effects); // first, because a new pre-vote would restart the wait for catch-up
+                // This comes first, because a new pre-vote would restart the wait for catch-up.
+                prepareIfPreVoted(effects);
                 if (election.phase() == Election.Phase.PRE_VOTING) {
                     if (election.isDue()) {
                         preVote(effects);
@@ -115,7 +116,7 @@ final class Campaign {
 
     private void preVote(Effects effects) {
         if (lease.bars(self)) {
-            return; // retried on a later tick
+            return; // A later tick retries the pre-vote.
         }
         election.preVote(election.nextBallot(acceptor.promised()));
         askForPreVotes(effects);
@@ -133,10 +134,11 @@ final class Campaign {
 
     /**
      * Starts phase 1 once the pre-vote is won. A lagging candidate first catches up for a limited time, since it would
-     * have to do so as leader anyway. A node that is rebuilding its state machine never leads: it may be the only one
-     * to know that a slot is chosen without knowing the value, and as leader it would not ask for that slot, whereas
-     * another leader does. A non-member also requests pre-votes, because the responses show what it has to fetch, but
-     * it never leads.
+     * have to do so as leader anyway.
+     *
+     * <p>A node that is rebuilding its state machine never leads. It may be the only node that knows that a slot is
+     * chosen, while it lacks the value. As leader it would not query that slot in phase 1, whereas another leader does.
+     * A non-member also requests pre-votes, because the responses show which slots it has to fetch, but it never leads.
      */
     void prepareIfPreVoted(Effects effects) {
         if (election.phase() == Election.Phase.PRE_VOTING
@@ -172,7 +174,7 @@ final class Campaign {
         }
     }
 
-    /** Becomes leader once elected. This proposes nothing in a new slot. */
+    /** Becomes leader once elected. This method does not propose in any new slot. */
     void leadIfElected(Effects effects) {
         if (election.phase() == Election.Phase.PREPARING && proposer.isElected()) {
             election.lead(proposer.ballot());

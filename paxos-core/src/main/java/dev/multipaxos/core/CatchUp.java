@@ -43,7 +43,7 @@ final class CatchUp {
 
     /** Records the chosen prefix that a member reported. */
     void note(int node, long prefix) {
-        if (node != self) { // this node may have lost the values of slots that it knows to be chosen
+        if (node != self) { // This node is skipped, because it may have lost the values of chosen slots.
             chosenUpTo.raise(members.seatOf(node), prefix);
         }
     }
@@ -53,7 +53,7 @@ final class CatchUp {
         return chosenUpTo.max();
     }
 
-    /** Discards everything that the seat has reported. */
+    /** Discards the reports of the member in this seat. */
     void forget(int seat) {
         chosenUpTo.forget(seat);
     }
@@ -78,8 +78,8 @@ final class CatchUp {
     }
 
     /**
-     * Slots after a lost range stay in memory until the range is repaired, so they are only fetched up to the memory
-     * budget.
+     * Returns whether more slots may be fetched. Slots after a lost range stay in memory until the range is repaired,
+     * so they are only fetched up to the memory budget.
      */
     private boolean hasRoom(Fetch fetch) {
         boolean piles = fetch == above && learner.isRebuilding();
@@ -126,7 +126,7 @@ final class CatchUp {
                 return seat;
             }
         }
-        throw new IllegalStateException("nobody is ahead of slot " + prefix(fetch));
+        throw new IllegalStateException("no member is ahead of slot " + prefix(fetch));
     }
 
     /**
@@ -210,7 +210,7 @@ final class CatchUp {
         long last = reply.fromSlot() + reply.values().size() - 1;
         boolean helped = fetch.askedFrom() >= reply.fromSlot() && fetch.askedFrom() <= last && prefix(fetch) >= last;
         int seat = members.seatOf(from);
-        if (helped && reply.more() && prefix(fetch) == last) { // otherwise a later part has overtaken this one
+        if (helped && reply.more() && prefix(fetch) == last) { // If the prefix is longer, a later part arrived first.
             fetch.goOn(last + 1);
         } else if (helped && isBehind(fetch) && hasRoom(fetch) && reach(fetch, seat) > prefix(fetch)) {
             ask(fetch, seat, effects);

@@ -26,10 +26,10 @@ final class Compaction {
     private final Members members;
     private final ReplicatedLog log;
     private final Learner learner;
-    private final BySeat holds; // this node's own entry is only updated once it is durable
-    private long clearedUpTo; // at most the last applied slot; never decreases between restarts
+    private final BySeat holds; // This node's own entry is only updated once the prefix is durable.
+    private long clearedUpTo; // This is at most the last applied slot, and never decreases between restarts.
     private int countdown;
-    private long owedFrom; // the disk has lost (owedFrom, owedUpTo], which is fetched from other members
+    private long owedFrom; // The disk has lost (owedFrom, owedUpTo], which is fetched from other members.
     private long owedUpTo;
 
     Compaction(int self, Parameters parameters, Members members, ReplicatedLog log, Learner learner) {
@@ -52,8 +52,9 @@ final class Compaction {
     }
 
     /**
-     * Reports the prefix that this node holds, to the leader and, through the disk, to itself. It does so until all
-     * members are known to hold the prefix, and always during a membership change, when the leader needs to know it.
+     * Reports the prefix that this node holds to the leader and, after an fsync, to itself. The reports continue until
+     * all members are known to hold the prefix. They are always sent during a membership change, because the leader
+     * then depends on them.
      */
     void onTick(int leader, Effects effects) {
         if (--countdown > 0) {
@@ -88,7 +89,10 @@ final class Compaction {
         }
     }
 
-    /** The message is delivered once the prefix is durable, and the slots may then be evicted. */
+    /**
+     * Reports the applied prefix to this node itself. The message is delivered once the prefix is durable, and the
+     * slots may then be evicted.
+     */
     private void sayToItself(long executed, Effects effects) {
         if (learner.recordedUpTo() < executed) {
             learner.recordChosenUpTo(effects);
@@ -111,7 +115,7 @@ final class Compaction {
         return holds.atLeast(prefix);
     }
 
-    /** Discards everything that the seat has reported. */
+    /** Discards the reports of the member in this seat. */
     void forget(int seat) {
         holds.forget(seat);
     }
@@ -144,7 +148,7 @@ final class Compaction {
         onCleared(durable(holds.min(members.needed())));
     }
 
-    /** Clears the part that this node has applied of a prefix that all members hold. */
+    /** Given a prefix that all members hold, clears the part that this node has applied. */
     void onCleared(long upTo) {
         clearedUpTo = Math.max(clearedUpTo, Math.min(upTo, learner.executed()));
         drop();

@@ -22,9 +22,9 @@ public final class Configuration {
     public static final int MEMBERS_MAX = 64;
 
     private final int[] members;
-    private final long[] storages; // by member; 0 if the log does not record it
-    private final String[] zones; // by member; all empty if quorums count individual members
-    private final List<Long> sets; // the members of each zone
+    private final long[] storages; // Indexed by member. An entry is 0 if the log does not record the storage id.
+    private final String[] zones; // Indexed by member. All entries are empty if quorums count individual members.
+    private final List<Long> sets; // Each element is the set of members of one zone.
     private final Quorums quorums;
 
     /**
@@ -64,7 +64,7 @@ public final class Configuration {
         for (int i = 0; i < this.members.length; i++) {
             if (this.members[i] <= 0 || (i > 0 && this.members[i] == this.members[i - 1])) {
                 throw new IllegalArgumentException(
-                        "node ids must be positive and different, but are " + Arrays.toString(this.members));
+                        "node ids must be positive and distinct, but are " + Arrays.toString(this.members));
             }
         }
         for (Voter voter : voters) {

@@ -6,8 +6,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The hard state of a replica: everything that was appended and has reached the disk. This part of {@link ReplicaState}
- * survives a crash, and the rest is lost.
+ * The hard state of a replica, built from all appended records that have reached the disk. This part of {@link
+ * ReplicaState} survives a crash, and the rest is lost.
  *
  * @param promised the promised ballot; no lower ballot is accepted or promised
  * @param executed the last slot that the state machine has applied when a replica restarts from this state. It equals
@@ -44,8 +44,8 @@ public record Durable(
         unknown = lost.ranges();
         Invariants.check(
                 executed >= 0 && base >= executed && chosenUpTo >= base,
-                () -> "slot " + executed + " is executed and the chosen prefix ends at slot " + chosenUpTo + ", with "
-                        + base + " between them");
+                () -> "expected 0 <= executed <= base <= chosenUpTo, but executed is " + executed + ", base is " + base
+                        + " and chosenUpTo is " + chosenUpTo);
         long expected = base;
         for (Entry entry : entries) {
             Invariants.check(
@@ -56,12 +56,15 @@ public record Durable(
                     !promised.isBelow(entry.ballot()),
                     () -> "slot " + entry.slot() + " was accepted at " + entry.ballot() + ", above the promise "
                             + promised);
-            Invariants.check(lost.upTo(entry.slot()) == null, () -> "slot " + entry.slot() + " is held and lost");
+            Invariants.check(
+                    lost.upTo(entry.slot()) == null,
+                    () -> "slot " + entry.slot() + " has an entry but is also marked as lost");
             expected = entry.slot();
         }
         long end = expected;
         Invariants.check(
-                end >= chosenUpTo, () -> "slots " + (end + 1) + " to " + chosenUpTo + " are chosen, but not held");
+                end >= chosenUpTo,
+                () -> "slots " + (end + 1) + " to " + chosenUpTo + " are chosen, but have no entries");
     }
 
     /**
@@ -80,7 +83,7 @@ public record Durable(
     }
 
     /**
-     * Creates the state of a replica whose disk has lost nothing.
+     * Creates the state of a replica whose disk has lost no records.
      *
      * @param promised the promised ballot; no lower ballot is accepted or promised
      * @param base the end of the prefix that is chosen, applied and no longer in memory

@@ -16,7 +16,8 @@ public interface Effects {
     void send(int to, Message message);
 
     /**
-     * Appends a record after all earlier ones. It does not have to be durable until something waits for it.
+     * Appends a record after all earlier records. The record does not have to be durable until a binding message waits
+     * for it.
      *
      * @param record the record
      */

@@ -58,13 +58,13 @@ final class Election {
             implements ReplicaState.Part {}
 
     /**
-     * How long an election counts as recent, in multiples of T. This is long enough for a busy machine to have another
-     * one.
+     * How long an election counts as recent, in multiples of T. This is long enough for a busy machine to cause another
+     * election.
      */
     private static final int REMEMBERED = 32;
     /**
-     * The number of recent elections that do not increase T: a leader failed, and two nodes may have campaigned
-     * together.
+     * The number of recent elections that do not increase T. This many are normal after a leader fails, because two
+     * nodes may campaign at the same time.
      */
     private static final int USUAL = 2;
 
@@ -86,7 +86,7 @@ final class Election {
     private int heartbeat;
     private long checkedAt;
     private boolean mayLead = true;
-    private long unrest; // increased by each election, decreased by each tick
+    private long unrest; // Each election increases this value, and each tick decreases it.
     private long ownRound;
     private Ballot released = Ballot.ZERO;
 
@@ -141,7 +141,7 @@ final class Election {
             return ticks;
         }
         long mixed = parameters.jitterSeed() + 0x9E3779B97F4A7C15L * self + 0xC2B2AE3D27D4EB4FL * (seenRound + attempt);
-        mixed = (mixed ^ (mixed >>> 32)) * 0xD6E8FEB86659FD93L; // the finalizer of Steele and Vigna's mixers
+        mixed = (mixed ^ (mixed >>> 32)) * 0xD6E8FEB86659FD93L; // This is the finalizer of Steele and Vigna's mixers.
         mixed = (mixed ^ (mixed >>> 32)) * 0xD6E8FEB86659FD93L;
         return ticks + (int) Long.remainderUnsigned(mixed ^ (mixed >>> 32), ticks);
     }
@@ -213,7 +213,7 @@ final class Election {
         return released;
     }
 
-    /** Starts a pre-vote, which promises and writes nothing. */
+    /** Starts a pre-vote, which makes no promise and writes no record. */
     void preVote(Ballot ballot) {
         phase = Phase.PRE_VOTING;
         attempt++;
@@ -256,9 +256,9 @@ final class Election {
         phase = Phase.LEADING;
         released = Ballot.ZERO;
         leader = ballot;
-        patience = 0; // after stepping down, this node knows no leader
+        patience = 0; // After stepping down, this node knows no leader.
         attempt = 0;
-        heard |= members.bit(self); // the members whose promises elected this node also count as heard
+        heard |= members.bit(self); // The members whose promises elected this node also count as having responded.
         countdown = electionTicks();
         fetching = parameters.electionTicks();
         heartbeat = parameters.heartbeatTicks();
@@ -272,7 +272,7 @@ final class Election {
         return new PreVoteReply(message.ballot(), grants, promised, chosenUpTo);
     }
 
-    /** Counts a response. If it reports a higher ballot, the next pre-vote uses one above it. */
+    /** Counts a response. If it reports a higher ballot, the next pre-vote uses a ballot above the reported one. */
     void onPreVoteReply(int from, PreVoteReply message) {
         see(message.promised());
         if (phase == Phase.PRE_VOTING && message.ballot().equals(preVoted) && message.granted()) {
@@ -305,7 +305,10 @@ final class Election {
         return heard;
     }
 
-    /** Discards everything that the seat has reported. */
+    /**
+     * Discards the responses of the member in this seat.
+     * @seeWanted seeTransferBallot
+     */
     void forget(int seat) {
         granted &= ~(1L << seat);
         heard &= ~(1L << seat);

@@ -17,7 +17,10 @@ final class Fetch {
      */
     record State(int asked, long askedFrom, int patience, int countdown, int questions) {}
 
-    /** After this many requests, a member that is known to have the slot has been asked, and possibly another one. */
+    /**
+     * After this number of requests, a member that is known to have the slot has been asked, and possibly a second
+     * member.
+     */
     private static final int QUESTIONS_IN_VAIN = 2;
 
     private final int patienceMin;
@@ -53,7 +56,7 @@ final class Fetch {
         return questions >= QUESTIONS_IN_VAIN;
     }
 
-    /** Resets the fetch when nothing is missing. */
+    /** Resets the fetch when no slot is missing. */
     void rest() {
         askedFrom = 0;
         questions = 0;
@@ -63,7 +66,7 @@ final class Fetch {
 
     /** Advances by one tick, given the first missing slot, and returns whether it is time to request that slot. */
     boolean isDue(long next) {
-        if (askedFrom != next) { // progress was made, or this node has just started to lag
+        if (askedFrom != next) { // The fetch made progress, or this node has just started to lag.
             askedFrom = next;
             questions = 0;
             countdown = patience;

@@ -125,8 +125,9 @@ public sealed interface Input {
     record Snapshotted(long upTo) implements Input {}
 
     /**
-     * Sets whether this node may campaign and lead, which it may by default and after a restart. A node that may not,
-     * for example because its disk is nearly full, steps down immediately but continues to vote, promise and respond.
+     * Sets whether this node may campaign and lead. This is allowed by default and after a restart. A node that may not
+     * lead, for example because its disk is nearly full, steps down immediately but continues to vote, promise and
+     * respond.
      *
      * @param may whether the node may lead
      */
@@ -157,15 +158,16 @@ public sealed interface Input {
     }
 
     /**
-     * The current time. It precedes the other inputs of a turn, all of which had occurred by this time. Only leases use
-     * it.
+     * The current time. This input precedes the other inputs of a turn, all of which had occurred by this time. Only
+     * leases use the time.
      *
      * @param nanos the nanoseconds since this node started, on its own monotonic clock
      */
     record Now(long nanos) implements Input {}
 
     /**
-     * This node may have granted leases before it restarted, so it must promise nothing for the given time from now.
+     * This node may have granted leases before it restarted, so it must not promise any ballot for the given time from
+     * now.
      *
      * @param nanos the duration of those leases
      */

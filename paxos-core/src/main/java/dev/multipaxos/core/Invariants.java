@@ -19,10 +19,10 @@ final class Invariants {
         check(
                 other.equals(chosen),
                 () -> "slot " + slot + " is chosen with " + chosen + " (accepted at " + at + "), but " + other
-                        + " came at " + otherAt);
+                        + " was received at " + otherAt);
     }
 
-    /** One value per slot and ballot. */
+    /** Checks that a ballot proposes only one value per slot. */
     static void oneValuePerBallot(long slot, Ballot ballot, @Nullable Value held, Value other) {
         check(
                 other.equals(held),

@@ -9,10 +9,10 @@ final class Learner {
     private final ReplicatedLog log;
     private final Members members;
 
-    private long chosenUpTo; // every slot up to here is chosen; the next one is not known to be
-    private long recordedUpTo; // the last ChosenUpTo appended, at most chosenUpTo
-    private long handedOut; // equals chosenUpTo, except while lost slots below the base are being fetched
-    private long executed; // the last applied slot, at most handedOut
+    private long chosenUpTo; // All slots up to this one are chosen. The next slot is not known to be chosen.
+    private long recordedUpTo; // The last ChosenUpTo that was appended, which is at most chosenUpTo.
+    private long handedOut; // This equals chosenUpTo, except while lost slots below the base are being fetched.
+    private long executed; // The last applied slot, which is at most handedOut.
 
     Learner(ReplicatedLog log, Members members, Durable restored) {
         this.log = log;
@@ -57,7 +57,8 @@ final class Learner {
     void onExecuted(long slot) {
         Invariants.check(
                 slot <= handedOut,
-                () -> "slot " + slot + " was executed, but only " + handedOut + " were given to the state machine");
+                () -> "slot " + slot + " was executed, but only the slots up to " + handedOut
+                        + " were passed to the state machine");
         executed = Math.max(executed, slot);
     }
 
@@ -89,13 +90,14 @@ final class Learner {
     /** Learns a slot's chosen value from another node. A leader must already have compared it with its own proposal. */
     void learn(long slot, Value value, Effects effects) {
         if (!log.inMemory(slot)) {
-            rebuild(slot, value, effects); // ignored if already known; if too far ahead, it is fetched again later
+            // A known slot is ignored. A slot that is too far ahead is fetched again later.
+            rebuild(slot, value, effects);
             return;
         }
         if (log.isChosen(slot)) {
             Invariants.agreement(slot, log.value(slot), log.ballot(slot), value, Ballot.ZERO);
         } else if (!log.isEmpty(slot) && log.value(slot).equals(value)) {
-            log.choose(slot); // the vote on the disk holds the same value
+            log.choose(slot); // The vote on disk already has the same value.
         } else {
             log.learn(slot, value);
             effects.append(new Record.Chosen(slot, value));
@@ -111,7 +113,7 @@ final class Learner {
 
     private void handOut(Value value, Effects effects) {
         handedOut++;
-        members.read(handedOut, value); // first, because the value may change the membership
+        members.read(handedOut, value); // This comes first, because the value may change the membership.
         effects.execute(handedOut, value);
     }
 

@@ -40,8 +40,8 @@ final class Lease {
     private Ballot grantedTo = Ballot.ZERO;
     private long grantedUntil;
     private long awaitedUntil;
-    private long heldUntil = NEVER; // derived from askedAt and the electorate
-    private @Nullable Electorate judged; // the electorate for which heldUntil was computed
+    private long heldUntil = NEVER; // This is derived from askedAt and the electorate.
+    private @Nullable Electorate judged; // The electorate for which heldUntil was computed.
 
     Lease(int self, Parameters parameters, Members members, Learner learner) {
         this.self = self;
@@ -84,7 +84,7 @@ final class Lease {
         if (nanos > grantMax || isGrantedToAnother(leader.node())) {
             return false;
         }
-        // an old request may arrive late
+        // An old request may arrive late.
         grantedTo = leader.node() == grantedTo.node() ? grantedTo.max(leader) : leader;
         grantedUntil = Math.max(grantedUntil, now + nanos);
         return true;
@@ -115,22 +115,23 @@ final class Lease {
     /** Records that a member has granted a lease that this leader requested at its current ballot. */
     void onGrant(int from, long askedNanos) {
         if (wanted() == 0 || askedNanos > now) {
-            return; // this leader made no such request
+            return; // This leader made no such request.
         }
         askedAt.raise(members.seatOf(from), askedNanos);
         judged = null;
     }
 
     /**
-     * Returns the end of the lease. It takes the newest grants until the remaining members are no longer a phase-1
-     * quorum, and uses the oldest of those grants.
+     * Returns the time at which the lease ends. Members are removed from the set of other voters, newest grant first,
+     * until the remaining members are not a phase-1 quorum. The oldest grant among the removed members determines the
+     * result.
      */
     private long count(Electorate electorate) {
         if (wanted() == 0) {
             return NEVER;
         }
         long others = electorate.seats() & ~members.bit(self);
-        long oldest = askedAt.of(latestOf(others)); // if a quorum needs all members, it also needs this node
+        long oldest = askedAt.of(latestOf(others)); // If a quorum needs all members, it also needs this node.
         while (electorate.isPhase1Quorum(others)) {
             int latest = latestOf(others);
             oldest = askedAt.of(latest);
@@ -163,7 +164,7 @@ final class Lease {
         return heldUntil;
     }
 
-    /** Discards everything that the seat has reported. */
+    /** Discards the grant from the member in this seat. */
     void forget(int seat) {
         askedAt.forget(seat);
         judged = null;

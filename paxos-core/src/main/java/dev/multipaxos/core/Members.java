@@ -9,8 +9,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Tracks the voters of each slot, as far as the log has been read, and assigns each node a local index called its seat
  * ({@code docs/internals/membership.md} §2). A set of nodes is a {@code long} with one bit per seat. The initial
- * members get their seats in ascending order of id. A seat belongs to one node with one storage, and everything that
- * its previous occupant reported is discarded before the seat is reassigned.
+ * members get their seats in ascending order of id. A seat belongs to one node with one storage. Before a seat is
+ * reassigned, all reports from its previous occupant are discarded.
  */
 final class Members {
 
@@ -43,15 +43,15 @@ final class Members {
     private final int alpha;
     private final int guestTicks;
     private final IntConsumer forget;
-    private int[] nodes = new int[0]; // by seat
-    private long[] storages = new long[0]; // by seat
+    private int[] nodes = new int[0]; // Indexed by seat.
+    private long[] storages = new long[0]; // Indexed by seat.
     private final BySeat patience;
 
     private Register register;
     private long readUpTo;
-    // membership states that slots in memory still need, oldest first
+    // The membership states that slots in memory still need, oldest first.
     private final List<Read> earlier = new ArrayList<>();
-    private Electorate former = NOBODY; // these three fields are derived from the register
+    private Electorate former = NOBODY; // These three fields are derived from the register.
     private Electorate present = NOBODY;
     private long presentFrom;
 
@@ -61,7 +61,7 @@ final class Members {
      * @param ownStorage this node's storage id, or 0 if storage ids are not checked
      * @param register the membership state as of {@code readUpTo}
      * @param readUpTo the last slot that was read
-     * @param forget called with a seat when everything that the seat has reported must be discarded
+     * @param forget called with a seat when all reports from that seat must be discarded
      */
     Members(int self, long ownStorage, Parameters parameters, Register register, long readUpTo, IntConsumer forget) {
         this.self = self;
@@ -85,7 +85,7 @@ final class Members {
         for (int seat = 0; seat < nodes.length; seat++) {
             long named = said.storage(nodes[seat]);
             if (named != 0 && storages[seat] != 0 && storages[seat] != named) {
-                strike(seat); // the earlier messages came from a different storage
+                strike(seat); // The earlier messages came from a different storage.
             }
         }
     }
@@ -129,8 +129,8 @@ final class Members {
     private int seatOfMember(int node) {
         int seat = seat(node, guestTicks);
         if (seat < 0) {
-            throw new IllegalStateException("node " + self + " finds no place for node " + node + " among "
-                    + Arrays.toString(nodes) + ": " + Configuration.MEMBERS_MAX + " are the most");
+            throw new IllegalStateException("node " + self + " cannot track node " + node + " in addition to "
+                    + Arrays.toString(nodes) + ": the maximum is " + Configuration.MEMBERS_MAX + " nodes");
         }
         return seat;
     }
@@ -164,8 +164,8 @@ final class Members {
     }
 
     /**
-     * Returns whether to process a node's message. It is rejected if the log records a different storage for the node.
-     * If the log records none, only the messages from the storage that sent last count.
+     * Returns whether to process a node's message. The message is rejected if the log records a different storage for
+     * the node. If the log records no storage, only messages from the storage that sent most recently count.
      */
     boolean admits(int node, long storage) {
         int seat = seat(node, 0);
@@ -217,7 +217,9 @@ final class Members {
         return patience.atLeast(1) & ~needed();
     }
 
-    /** Returns the seats to which a leader reports the log's progress, so that they know what to fetch. */
+    /**
+     * Returns the seats to which a leader reports the log's progress, so that those nodes know which slots to fetch.
+     */
     long audience() {
         return needed() | guests();
     }

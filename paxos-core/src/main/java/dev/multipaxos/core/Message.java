@@ -4,7 +4,7 @@ import java.util.List;
 
 /**
  * A protocol message between the members of one group. Losing, duplicating, delaying or reordering a message can only
- * cost time. A message is a function of its sender's state: equal states send equal messages.
+ * delay progress. A message is a function of its sender's state: equal states send equal messages.
  */
 public sealed interface Message {
 
@@ -167,7 +167,8 @@ public sealed interface Message {
         }
 
         /**
-         * Creates the last chunk, or one that further chunks follow without another request.
+         * Creates a chunk that requires no further request: either it is the last chunk, or the remaining chunks follow
+         * automatically.
          *
          * @param ballot the promised ballot
          * @param fromSlot the first requested slot
@@ -191,7 +192,7 @@ public sealed interface Message {
         }
 
         /**
-         * Creates a chunk from an acceptor that has lost nothing.
+         * Creates a chunk from an acceptor that has lost no records.
          *
          * @param ballot the promised ballot
          * @param fromSlot the first requested slot
@@ -399,8 +400,8 @@ public sealed interface Message {
     }
 
     /**
-     * Instructs the receiver to campaign immediately. The sender was the leader, and sends nothing more at this ballot.
-     * This does not have to be durable, because a ballot is never reused after a restart.
+     * Instructs the receiver to campaign immediately. The sender was the leader, and sends no further messages at this
+     * ballot. That decision does not have to be durable, because a ballot is never reused after a restart.
      *
      * @param ballot the ballot that the sender has given up
      */

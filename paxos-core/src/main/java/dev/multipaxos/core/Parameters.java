@@ -37,7 +37,8 @@ public record Parameters(
     private static final int ELECTION_GROWTH_MAX = 8;
 
     /**
-     * The chunks per response. They total a few megabytes, less than a transport or a mailbox must be able to buffer.
+     * The number of chunks per response. They total a few megabytes, which is less than a transport or a mailbox must
+     * be able to buffer.
      */
     private static final int CHUNKS_AT_ONCE = 8;
 

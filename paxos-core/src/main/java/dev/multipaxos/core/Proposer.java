@@ -46,7 +46,10 @@ final class Proposer {
      */
     private static final long IN_FLIGHT_BYTES_MAX = 8 << 20;
 
-    /** With this much in flight, messages that only announce chosen slots would take a tenth of the members' time. */
+    /**
+     * With at least this number of bytes in flight, messages that only announce chosen slots would take a tenth of the
+     * members' time.
+     */
     private static final long BUSY_BYTES = 8 << 10;
 
     private final int self;
@@ -55,17 +58,17 @@ final class Proposer {
     private final ReplicatedLog log;
     private final Learner learner;
     private final Acceptor acceptor;
-    private final long[] votes; // by slot, in a ring as large as the log's; valid for pending slots only
+    private final long[] votes; // Indexed by slot, in a ring as large as the log's. Only pending slots are valid.
 
     private Ballot ballot = Ballot.ZERO;
     private @Nullable Recovery recovery;
     private long slotIn;
     private long resendBelow;
-    private long bytesInFlight; // payload of the slots that are pending at this ballot
-    private long saidUpTo; // the highest watermark sent to all members at this ballot
-    private long invited; // seats of nodes that are to become members
-    private Ballot releases = Ballot.ZERO; // the ballot that was given up in favor of this one
-    private boolean closed; // if true, no new values are proposed
+    private long bytesInFlight; // The payload of the slots that are pending at this ballot.
+    private long saidUpTo; // The highest watermark sent to all members at this ballot.
+    private long invited; // The seats of the nodes that are to become members.
+    private Ballot releases = Ballot.ZERO; // The ballot that was given up in favor of this one.
+    private boolean closed; // If true, no new values are proposed.
 
     Proposer(int self, Parameters parameters, Members members, ReplicatedLog log, Learner learner, Acceptor acceptor) {
         this.self = self;
@@ -125,7 +128,8 @@ final class Proposer {
         }
         long silent = audience() & ~merging.complete();
         long own = members.bit(self);
-        if ((silent & own) != 0) { // first, because the promise must be durable before any peer sees the ballot
+        // Promise locally first: the promise must be durable before any peer sees the ballot.
+        if ((silent & own) != 0) {
             askForPromise(members.seatOf(self), merging, effects);
         }
         for (long left = silent & ~own; left != 0; left &= left - 1) {
@@ -174,8 +178,8 @@ final class Proposer {
     }
 
     /**
-     * Records that a slot was learned as chosen. Nothing more is proposed in it, and all earlier slots are left to
-     * recovery.
+     * Records that a slot was learned as chosen. No new value is proposed in that slot, and all earlier slots are left
+     * to recovery.
      */
     void onLearned(long slot) {
         Recovery merging = recovery;
@@ -216,16 +220,16 @@ final class Proposer {
     }
 
     /**
-     * Returns whether this node proposed a different value in the slot at its current ballot. If so, it must send
-     * nothing more at that ballot.
+     * Returns whether this node proposed a different value in the slot at its current ballot. If so, it must send no
+     * further messages at that ballot.
      */
     boolean contradicts(long slot, Value chosen) {
         return !isIdle() && log.isVotedAt(slot, ballot) && !log.value(slot).equals(chosen);
     }
 
     /**
-     * Returns whether this node has proposed, at its current ballot, in a slot up to this one that it does not know to
-     * be chosen.
+     * Returns whether this node has a proposal at its current ballot that is not known to be chosen, in any slot up to
+     * {@code last}.
      */
     boolean hasProposedUpTo(long last) {
         for (long slot = learner.chosenUpTo() + 1; !isIdle() && slot <= Math.min(last, log.top()); slot++) {
@@ -237,8 +241,8 @@ final class Proposer {
     }
 
     /**
-     * Replaces the usual "phase 1 is complete" condition. It is checked for each slot, immediately before proposing in
-     * it.
+     * Returns whether this node may propose in the slot. This replaces the usual "phase 1 is complete" condition, and
+     * is checked for each slot immediately before proposing in it.
      */
     private boolean mayPropose(long slot) {
         Recovery merging = recovery;
@@ -263,7 +267,7 @@ final class Proposer {
         return (int) (last - slotIn + 1);
     }
 
-    /** Stops the proposing of new values. */
+    /** Stops proposing new values. */
     void close() {
         closed = true;
     }
@@ -363,7 +367,7 @@ final class Proposer {
         resendBelow = slotIn;
     }
 
-    /** Discards everything that the seat has reported. */
+    /** Discards the promises and votes of the member in this seat. */
     void forget(int seat) {
         if (recovery != null) {
             recovery.forget(seat);

@@ -7,10 +7,10 @@ import java.util.List;
 import java.util.ListIterator;
 
 /**
- * Serves linearizable reads on any node, without the leader ({@code docs/internals/protocol.md} §9). The node asks the
- * voters of the next slot for the highest slot in which each has seen anything. Every command that was acknowledged
- * before the request had a phase-2 quorum, which intersects every phase-1 quorum, so its slot is at or below the
- * highest response. The read runs after that slot.
+ * Serves linearizable reads on any node, without the leader ({@code docs/internals/protocol.md} §9). The node asks each
+ * voter of the next slot for the highest slot in which that voter has accepted or learned a value. Every command that
+ * was acknowledged before the request had a phase-2 quorum, which intersects every phase-1 quorum, so its slot is at or
+ * below the highest response. The read runs after that slot.
  *
  * <p>If the following slot has different voters, the node asks them too, and so on: only the voters of the slot after
  * the result can confirm that it is empty. A read that times out is refused, and the caller can retry it through the
@@ -151,7 +151,7 @@ final class QuorumReads {
 
     /** Refuses all reads, because this node is now the leader and confirms reads with its own rounds. */
     void refuseAll(Effects effects) {
-        if (!isIdle()) { // avoids work in the common case
+        if (!isIdle()) { // This check avoids work in the common case.
             asking.forEach(round -> round.reads().forEach(effects::readRefused));
             waiting.forEach(effects::readRefused);
             asking.clear();

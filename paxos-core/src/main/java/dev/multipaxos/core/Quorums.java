@@ -24,7 +24,7 @@ public record Quorums(int voters, int phase1, int phase2) {
         if (phase1 + phase2 <= voters) {
             throw new IllegalArgumentException(
                     "the first " + phase1 + " voters (phase 1) and the last " + phase2 + " voters (phase 2) of "
-                            + voters + " do not meet: the two sizes must add up to more than " + voters);
+                            + voters + " do not intersect: the two sizes must add up to more than " + voters);
         }
     }
 

@@ -141,7 +141,7 @@ final class Reconfiguration {
 
     private void propose(Value.Reconfigure change, Effects effects) {
         if (members.register().problem(change) != null) {
-            want(null, List.of()); // this change or another one has taken effect
+            want(null, List.of()); // This change or another change has taken effect.
         } else if (proposedIn == 0) {
             proposer.invite(seats(change));
             if (proposer.isRecovered() && proposer.openSlots() > 0 && awaited(change) == null) {

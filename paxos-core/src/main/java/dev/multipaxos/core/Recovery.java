@@ -33,12 +33,12 @@ final class Recovery {
             long top) {}
 
     private final long fromSlot;
-    private SlotRanges[] covered; // this and the following arrays are indexed by seat
+    private SlotRanges[] covered; // This array and the following arrays are indexed by seat.
     private long[] chosenUpTo;
     private UnknownSlots[] unknown;
-    private SlotRanges[] told; // the slots that were covered or reported as lost
+    private SlotRanges[] told; // The slots that were covered or reported as lost.
     private final TreeMap<Long, Entry> merged = new TreeMap<>();
-    private long complete; // the seats whose response has no gap
+    private long complete; // The seats whose response has no gap.
     private long top;
 
     Recovery(int seats, long fromSlot) {
@@ -122,7 +122,7 @@ final class Recovery {
         for (Unknown lost : message.unknown()) {
             unknown[seat] = unknown[seat].with(lost);
             noteTold(seat, lost.first(), lost.last());
-            top = Math.max(top, lost.last()); // there may have been a vote
+            top = Math.max(top, lost.last()); // The acceptor may have voted in these slots.
         }
         covered[seat] = covered[seat].with(message.coveredFrom(), message.coveredTo());
         noteTold(seat, message.coveredFrom(), message.coveredTo());
@@ -157,7 +157,10 @@ final class Recovery {
         return slot == firstOpen(seat) ? fromSlot : slot;
     }
 
-    /** Slots in the seat's chosen prefix do not count as a gap. */
+    /**
+     * Returns the first slot that a seat's response must cover. Slots in the seat's chosen prefix do not count as a
+     * gap.
+     */
     private long firstOpen(int seat) {
         return Math.max(fromSlot, chosenUpTo[seat] + 1);
     }
@@ -189,10 +192,12 @@ final class Recovery {
     }
 
     /**
-     * Returns whether the merged promises determine what may be proposed in a slot. A slot in a reported chosen prefix
-     * is chosen, but the report does not carry its value. That value must be fetched, unless a phase-1 quorum that is
-     * unaware of the choice has responded, in which case their votes determine it. A member that has lost its records
-     * of a slot counts there only if another member reported an entry that no lost vote could supersede.
+     * Returns whether the merged promises determine which value may be proposed in a slot.
+     *
+     * <p>A slot in a reported chosen prefix is chosen, but the report does not carry its value. That value must be
+     * fetched, unless a phase-1 quorum that is unaware of the choice has responded, in which case their votes determine
+     * it. A member that has lost its records of a slot counts for that slot only if another member reported an entry
+     * that no lost vote could supersede.
      */
     boolean decides(long slot, Electorate electorate) {
         long votes = 0;
@@ -213,9 +218,9 @@ final class Recovery {
         return entry != null && (entry.chosen() || !entry.ballot().isBelow(lost));
     }
 
-    /** Discards the entries of slots that have been chosen since. */
+    /** Discards the merged entries up to this slot, which are now chosen. */
     void forgetUpTo(long slot) {
-        if (!merged.isEmpty()) { // this runs in every turn, and a map view allocates
+        if (!merged.isEmpty()) { // This runs in every turn, and creating a map view allocates.
             merged.headMap(slot, true).clear();
         }
     }

@@ -178,7 +178,7 @@ public record Register(
         if (value instanceof Value.Reconfigure change && problem(change) == null) {
             List<Change> latest = new ArrayList<>(changes);
             if (latest.size() == CHANGES_MAX) {
-                latest.remove(1); // the first change is kept to distinguish histories
+                latest.remove(1); // The first change is kept to distinguish histories.
             }
             latest.add(new Change(change.change(), slot));
             return new Register(slot, members, change.members(), withAll(named, change.members()), latest);
@@ -197,27 +197,28 @@ public record Register(
      */
     public @Nullable String problem(Value.Reconfigure change) {
         if (slotOf(change.change()) != 0) {
-            return "took effect in slot " + slotOf(change.change()) + " already";
+            return "already took effect in slot " + slotOf(change.change());
         } else if (change.base() != version) {
-            return "was made from version " + change.base() + " of the members, and they have changed since, in slot "
+            return "is based on membership version " + change.base() + ", but the membership has since changed in slot "
                     + version;
         } else if (former != null) {
-            return "came before the one of slot " + version + " was settled";
+            return "arrived before the change in slot " + version + " was settled";
         }
         int all = members.size();
         for (Voter voter : change.members().voters()) {
             if (!members.contains(voter.node())) {
                 all++;
                 if (named.containsAll(voter.node(), voter.node())) {
-                    return "names node " + voter.node() + ", which was removed: an id is used once";
+                    return "includes node " + voter.node() + ", which was removed: node ids cannot be reused";
                 }
             } else if (members.storage(voter.node()) != 0 && members.storage(voter.node()) != voter.storage()) {
-                return "names another storage for node " + voter.node() + " than the one that it has";
+                return "specifies a storage id for node " + voter.node()
+                        + " that differs from the node's current storage id";
             }
         }
         return all <= Configuration.MEMBERS_MAX
                 ? null
-                : "would have " + all + " members, old and new ones, and " + Configuration.MEMBERS_MAX
-                        + " are the most";
+                : "would involve " + all + " members, counting old and new, but the maximum is "
+                        + Configuration.MEMBERS_MAX;
     }
 }

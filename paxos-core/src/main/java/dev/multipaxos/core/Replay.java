@@ -26,14 +26,14 @@ public final class Replay {
     }
 
     private final Execute execute;
-    private final TreeMap<Long, Entry> entries = new TreeMap<>(); // above base
+    private final TreeMap<Long, Entry> entries = new TreeMap<>(); // The entries above base.
     private Ballot promised = Ballot.ZERO;
     private long executed;
-    private long base; // the end of the chosen prefix; above executed once a value was missing
-    private long excused; // values up to here may be missing, because a snapshot covered them
+    private long base; // The end of the chosen prefix. It exceeds executed once a value is missing.
+    private long excused; // Values up to this slot may be missing, because a snapshot covered them.
     private SlotRanges lost = SlotRanges.EMPTY;
     private UnknownSlots unknown = UnknownSlots.NONE;
-    private @Nullable Register register; // up to executed
+    private @Nullable Register register; // The membership state as of the executed slot.
 
     /**
      * Creates a replay of a journal that was never trimmed.
@@ -106,7 +106,7 @@ public final class Replay {
      */
     public void damaged(long slotFrom, long slotTo, Ballot promisedBehind) {
         promised = promised.max(promisedBehind);
-        forgetVotesUpTo(excused); // the record of an installed snapshot may be among those lost
+        forgetVotesUpTo(excused); // The record of an installed snapshot may be among the lost records.
         if (slotTo == 0) {
             return;
         }
@@ -125,14 +125,17 @@ public final class Replay {
         entries.headMap(slot, true).values().removeIf(entry -> !entry.chosen());
     }
 
-    /** {@return all slots that have lost records, including chosen slots} The journal may be out of date for them. */
+    /**
+     * {@return all slots that have lost records, including chosen slots} The journal may be out of date for these
+     * slots.
+     */
     public SlotRanges lost() {
         return lost;
     }
 
     private void onAccepted(Record.Accepted vote) {
         if (vote.slot() <= base) {
-            return; // a later leader proposed the chosen value again
+            return; // A later leader proposed the chosen value again.
         }
         Entry held = entries.get(vote.slot());
         boolean chosen = held != null && held.chosen();
@@ -157,7 +160,7 @@ public final class Replay {
                 base = endOfHole(slot);
             } else {
                 base++;
-                if (executed == base - 1) { // nothing was missing so far
+                if (executed == base - 1) { // No value has been missing so far.
                     executed = base;
                     register = register == null ? null : register.after(executed, entry.value());
                     execute.execute(executed, entry.value());
@@ -177,8 +180,8 @@ public final class Replay {
         if (lost.containsAll(first, first)) {
             return first;
         }
-        throw new InvariantViolation(
-                "the journal says that slots up to " + chosenUpTo + " are chosen, but has no value for slot " + first);
+        throw new InvariantViolation("the journal records that slots up to " + chosenUpTo
+                + " are chosen, but has no value for slot " + first);
     }
 
     /**

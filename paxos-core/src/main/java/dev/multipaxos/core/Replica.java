@@ -72,7 +72,8 @@ public final class Replica {
      */
     public Replica(int self, long storage, Configuration founders, Parameters parameters, Durable restored) {
         this.self = self;
-        int capacity = (int) Math.max(parameters.ring(), restored.span()); // the ring may have been larger before
+        // The ring may have been larger before the restart.
+        int capacity = (int) Math.max(parameters.ring(), restored.span());
         log = new ReplicatedLog(capacity, restored.base());
         Register said = restored.register();
         members = new Members(
@@ -325,14 +326,14 @@ public final class Replica {
             return;
         }
         if (proposer.hasProposedUpTo(upTo)) {
-            campaign.stepDown(effects); // the snapshot does not show whether this node's proposals were chosen
+            campaign.stepDown(effects); // The snapshot does not show whether this node's proposals were chosen.
         }
         proposer.onLearned(upTo);
         log.dropUpTo(upTo);
         members.install(upTo, snapshot.register());
         learner.install(upTo, effects);
         compaction.install(upTo);
-        learner.advance(effects); // later slots may already be chosen
+        learner.advance(effects); // Later slots may already be chosen.
         catchUp.onRoom(effects);
         proposer.recountBytesInFlight();
         campaign.prepareIfPreVoted(effects);
@@ -368,14 +369,15 @@ public final class Replica {
                 lease.release(message.releases());
                 election.seeWanted(message.ballot());
             }
-            boolean late = message.ballot().isBelow(acceptor.promised()); // gets a rejection despite any lease
+            // A late request is rejected regardless of any lease.
+            boolean late = message.ballot().isBelow(acceptor.promised());
             if (message.ballot().node() != from || (lease.bars(from) && !late)) {
                 return;
             }
             campaign.stepDownBelow(message.ballot(), effects);
             boolean goesOn = message.isResumed() && message.ballot().equals(acceptor.promised()) && from != self;
             if (acceptor.promised().isBelow(message.ballot()) || goesOn) {
-                election.follow(); // give the candidate time to finish
+                election.follow(); // Give the candidate time to finish.
             }
             acceptor.onPrepare(from, message, effects);
         }
@@ -507,7 +509,7 @@ public final class Replica {
                 long slot = message.fromSlot() + i;
                 Value value = message.values().get(i);
                 if (proposer.contradicts(slot, value)) {
-                    campaign.stepDown(effects); // before anything else is said at that ballot
+                    campaign.stepDown(effects); // Step down before any further message is sent at that ballot.
                 }
                 proposer.onLearned(slot);
                 learner.learn(slot, value, effects);
@@ -522,7 +524,7 @@ public final class Replica {
         public void onTakeOver(int from, TakeOver message, Effects effects) {
             Ballot givenUp = message.ballot();
             if (givenUp.node() != from || givenUp.isBelow(acceptor.promised()) || election.hasSeenAfter(givenUp)) {
-                return; // another node leads already, or is about to
+                return; // Another node already leads, or is about to.
             }
             campaign.stepDownBelow(givenUp, effects);
             campaign.takeOver(givenUp, effects);
@@ -609,7 +611,7 @@ public final class Replica {
     }
 
     /**
-     * Checks whether a message would write a new value to the disk. A repeated vote writes nothing.
+     * Checks whether a message would write a new value to the disk. A repeated vote writes no record.
      *
      * @param accept the incoming message
      * @return whether a vote for it would be new
@@ -676,8 +678,8 @@ public final class Replica {
     }
 
     /**
-     * {@return whether the state machine must execute chosen slots again that were lost from this node's disk}
-     * Meanwhile the node votes but does not lead.
+     * {@return whether the state machine must re-execute chosen slots that were lost from this node's disk} Meanwhile
+     * the node votes but does not lead.
      */
     public boolean isRebuilding() {
         return learner.isRebuilding();
@@ -717,7 +719,7 @@ public final class Replica {
         return message instanceof Accept accept && wouldStore(accept) && compaction.isTooFullFor(accept);
     }
 
-    /** {@return the highest slot for which this node holds anything} */
+    /** {@return the highest slot for which this node has an entry} */
     public long top() {
         return log.top();
     }

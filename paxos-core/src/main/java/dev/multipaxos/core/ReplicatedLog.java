@@ -20,13 +20,13 @@ final class ReplicatedLog {
 
     private final int capacity;
     private final @Nullable Value[] values;
-    private final Ballot[] ballots; // ZERO if this node did not vote, or voted only for a value that was not chosen
+    private final Ballot[] ballots; // An entry is ZERO if this node did not vote for the slot's current value.
     private final byte[] states;
 
     private long base;
-    private long top; // the highest slot that is not empty, or base
-    private long bytes; // payload in the ring
-    private UnknownSlots unknown = UnknownSlots.NONE; // empty slots above base
+    private long top; // The highest slot that is not empty, or base if there is none.
+    private long bytes; // The total payload in the ring.
+    private UnknownSlots unknown = UnknownSlots.NONE; // The lost slots. They are empty and above base.
 
     ReplicatedLog(int capacity, long base) {
         this.capacity = capacity;
@@ -84,12 +84,12 @@ final class ReplicatedLog {
         return slot <= base || (slot <= top && states[at(slot)] >= CHOSEN);
     }
 
-    /** Whether the value in memory was voted for at exactly this ballot. */
+    /** Returns whether the value in memory was voted for at exactly this ballot. */
     boolean isVotedAt(long slot, Ballot ballot) {
         return slot > base && slot <= top && states[at(slot)] != EMPTY && ballots[at(slot)].equals(ballot);
     }
 
-    /** The value of a slot that is not empty. */
+    /** Returns the value of a slot that is not empty. */
     Value value(long slot) {
         Value value = values[at(slot)];
         if (value == null || slot <= base || slot > top) {

@@ -3,13 +3,13 @@ package dev.multipaxos.core;
 import java.util.Arrays;
 import java.util.function.LongConsumer;
 
-/** An immutable set of slots, kept as disjoint ranges in ascending order; equal by content. */
+/** An immutable set of slots, kept as disjoint ranges in ascending order. Sets are compared by content. */
 public final class SlotRanges {
 
     /** The empty set. */
     public static final SlotRanges EMPTY = new SlotRanges(new long[0]);
 
-    private final long[] bounds; // first, last, first, last, …; ascending, no two ranges touch
+    private final long[] bounds; // Pairs of first and last slot, in ascending order. No two ranges are adjacent.
 
     private SlotRanges(long[] bounds) {
         this.bounds = bounds;
@@ -45,7 +45,7 @@ public final class SlotRanges {
             if (bounds[i + 1] < bounds[i]
                     || (i > 0 && (bounds[i - 1] == Long.MAX_VALUE || bounds[i] <= bounds[i - 1] + 1))) {
                 throw new IllegalArgumentException("range " + bounds[i] + ".." + bounds[i + 1]
-                        + " is not one, or not behind the others with a gap");
+                        + " ends before it begins, or does not follow the previous range with a gap");
             }
         }
         return new SlotRanges(bounds);

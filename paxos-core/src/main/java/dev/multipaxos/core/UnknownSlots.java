@@ -42,10 +42,10 @@ record UnknownSlots(List<Unknown> ranges) {
         return null;
     }
 
-    /** Adds a range; where slots are in the set already, the higher ballot stays. */
+    /** Adds a range. For slots that are already in the set, the higher ballot is kept. */
     UnknownSlots with(Unknown more) {
         List<Unknown> pieces = new ArrayList<>();
-        long from = more.first(); // the start of the part that no existing range covers
+        long from = more.first(); // The start of the part that no existing range covers.
         for (Unknown old : ranges) {
             long first = Math.max(old.first(), more.first());
             long last = Math.min(old.last(), more.last());
@@ -73,7 +73,7 @@ record UnknownSlots(List<Unknown> ranges) {
         return new UnknownSlots(pieces);
     }
 
-    /** The part of the set from one slot to another. */
+    /** Returns the part of the set that lies between two slots, inclusive. */
     UnknownSlots within(long from, long to) {
         List<Unknown> pieces = new ArrayList<>();
         for (Unknown range : ranges) {

@@ -11,7 +11,7 @@ public sealed interface Value {
     /** {@return the number of payload bytes, for budgets} */
     int bytes();
 
-    /** A value that executes nothing. */
+    /** A value without commands. */
     record NoOp() implements Value {
         @Override
         public int bytes() {

@@ -1,4 +1,9 @@
-/** The protocol as a pure state machine that turns inputs into effects, without threads, clocks, randomness or I/O. */
+/**
+ * The protocol as a pure state machine that turns inputs into effects, without threads, clocks, randomness or I/O.
+ *
+ * <p>Applications should not use the types of this package. They are public for the other packages and modules of this
+ * library. Use {@code dev.multipaxos} instead.
+ */
 @NullMarked
 package dev.multipaxos.core;
 

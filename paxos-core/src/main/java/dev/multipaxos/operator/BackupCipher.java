@@ -19,9 +19,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Encrypts or decrypts the parts of one file, in order, with AES-256-GCM.
  *
- * <p>The file's key is an HMAC of its header, which contains a random salt. So every part authenticates the header, and
- * no part fits into another file. The nonce is the part's number, so parts cannot be dropped or reordered. The last
- * part of a backup encrypts no bytes, which authenticates the end. Not thread-safe.
+ * <p>The file's key is an HMAC of its header, which contains a random salt. Every part therefore authenticates the
+ * header, and a part cannot be moved to another file. The nonce is the part's number, so parts cannot be dropped or
+ * reordered. The last part of a backup has no content and authenticates the end of the file. Not thread-safe.
  */
 final class BackupCipher {
     /** An encrypted part begins with a slot in clear text, so that a log can be checked for gaps without the key. */
@@ -46,7 +46,7 @@ final class BackupCipher {
             }
             String id = keys.current();
             if (id == null || id.isEmpty()) {
-                throw new IOException("the backup cannot be encrypted: " + keys + " name no key for new files");
+                throw new IOException("the backup cannot be encrypted: there is no key for new files among " + keys);
             }
             return find(keys, id, "the backup");
         }
@@ -91,7 +91,7 @@ final class BackupCipher {
                 mac.update(label.getBytes(StandardCharsets.US_ASCII));
                 return mac.doFinal(input.toArray());
             } catch (GeneralSecurityException e) {
-                throw new IllegalStateException("this JVM lacks HMAC-SHA256", e);
+                throw new IllegalStateException("this JVM does not support HMAC-SHA256", e);
             }
         }
     }
@@ -105,7 +105,7 @@ final class BackupCipher {
         try {
             cipher = Cipher.getInstance("AES/GCM/NoPadding");
         } catch (GeneralSecurityException e) {
-            throw new IllegalStateException("this JVM lacks AES-GCM", e);
+            throw new IllegalStateException("this JVM does not support AES-GCM", e);
         }
     }
 

@@ -10,9 +10,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A directory with backups and the log between them. {@code backup-SLOT.paxos} ends with its slot, {@code
- * log-SLOT.paxos} begins with its slot, and {@code PROGRESS} is a {@link BackupProgress}. Log files may overlap, and a
- * crash may have ended one inside a part.
+ * A directory with backups and the log between them. In {@code backup-SLOT.paxos}, SLOT is the last slot of the backup.
+ * In {@code log-SLOT.paxos}, SLOT is the first slot of the file. {@code PROGRESS} contains a {@link BackupProgress}.
+ * Log files may overlap, and after a crash a log file may end in the middle of a part.
  */
 record BackupDirectory(Path place) {
     private static final String ENDING = ".paxos";
@@ -33,23 +33,23 @@ record BackupDirectory(Path place) {
         return kind + String.format(Locale.ROOT, "%019d", slot) + ENDING;
     }
 
-    /** {@return the slot in a file's name, which is known even if the file is damaged; 0 if the name has none} */
+    /** {@return the slot in a file's name, or 0 if the name has none} This works even if the file is corrupt. */
     static long slotOf(Path file) {
         String name = String.valueOf(file.getFileName());
         return name.matches("(backup|log)-[0-8][0-9]{18}\\.paxos") ? Long.parseLong(name.replaceAll("\\D", "")) : 0;
     }
 
-    /** {@return the backups, the one with the lowest slot first} */
+    /** {@return the backups, in ascending order of slots} */
     List<Path> backups() throws IOException {
         return files("backup-");
     }
 
-    /** {@return the log files, the one with the lowest slot first} */
+    /** {@return the log files, in ascending order of slots} */
     List<Path> logs() throws IOException {
         return files("log-");
     }
 
-    /** {@return the files with this prefix and the ending of backups, sorted by name} */
+    /** {@return the files with this prefix and the backup file extension, sorted by name} */
     List<Path> files(String prefix) throws IOException {
         try (Stream<Path> all = Files.list(place)) {
             return all.filter(file -> {
@@ -61,7 +61,10 @@ record BackupDirectory(Path place) {
         }
     }
 
-    /** {@return the header of the newest backup that has a readable one, or else of such a log file; or null} */
+    /**
+     * {@return the newest readable header of a backup} If no backup has one, this returns the newest readable header of
+     * a log file, or null.
+     */
     @Nullable
     BackupHeader newestHeader() throws IOException {
         List<Path> files = Stream.concat(logs().stream(), backups().stream()).toList();
@@ -85,7 +88,7 @@ record BackupDirectory(Path place) {
         return last;
     }
 
-    /** {@return the stored progress record with its check; null if the directory has none} */
+    /** {@return the result of checking the stored progress record, or null if the directory has none} */
     @Nullable
     FileCheck checkProgress(@Nullable BackupKeys keys) throws IOException {
         return Files.exists(progress()) ? FileCheck.ofProgress(progress(), keys) : null;

@@ -19,13 +19,13 @@ import java.util.List;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
-/** Reads what {@link BackupOutput} wrote. Every part is checked before anybody sees it. */
+/** Reads a file written by {@link BackupOutput}. Every part is verified before it is returned. */
 final class BackupInput implements Closeable {
     static final long MAGIC =
             ByteBuffer.wrap("MPXBACK1".getBytes(StandardCharsets.US_ASCII)).getLong();
     static final int NO_CHECKSUM = 0;
 
-    /** No part is larger: a length that says so is none. */
+    /** The maximum size of a part. A larger length indicates corruption. */
     private static final int PART_BYTES_MAX = 256 << 20;
 
     private static final int BUFFER_BYTES = 256 << 10;
@@ -36,7 +36,7 @@ final class BackupInput implements Closeable {
     private final BackupHeader header;
     private @Nullable BackupCipher cipher;
     private int checksum = NO_CHECKSUM;
-    private long offset = Long.BYTES; // of the next part
+    private long offset = Long.BYTES; // The offset of the next part.
     private long partOffset;
     private long lastSlot;
     private boolean isEnded;
@@ -70,7 +70,7 @@ final class BackupInput implements Closeable {
         }
     }
 
-    /** {@return the checksum behind a part} */
+    /** {@return the checksum that follows a part} */
     static int checksum(int before, Bytes part) {
         CRC32C crc = new CRC32C();
         crc.update(ByteBuffer.allocate(2 * Integer.BYTES)
@@ -85,7 +85,10 @@ final class BackupInput implements Closeable {
         return header;
     }
 
-    /** Authenticates and decrypts the following parts. Without keys, encrypted parts have only their checksums checked. */
+    /**
+     * Enables authentication and decryption of the following parts. Without keys, only the checksums of encrypted parts
+     * are verified.
+     */
     void unlock(@Nullable BackupKeys keys) throws IOException {
         BackupHeader.Encryption encryption = header.encryption();
         if (keys != null && encryption != null) {
@@ -95,7 +98,7 @@ final class BackupInput implements Closeable {
         }
     }
 
-    /** As {@link #unlock}, but fails if the content stays unreadable. */
+    /** Works like {@link #unlock}, but fails if the content cannot be decrypted. */
     void requireUnlocked(@Nullable BackupKeys keys) throws IOException {
         unlock(keys);
         if (!isReadable()) {
@@ -112,10 +115,11 @@ final class BackupInput implements Closeable {
     }
 
     /**
-     * {@return the next part, which is still encrypted unless {@link #isReadable}; null after the last}
+     * {@return the next part, or null after the last part} The part is still encrypted unless {@link #isReadable} is
+     * true.
      *
      * @throws EOFException if the file ends early
-     * @throws IOException if the file is damaged
+     * @throws IOException if the file is corrupt
      */
     private @Nullable Bytes next() throws IOException {
         if (isEnded) {
@@ -166,7 +170,7 @@ final class BackupInput implements Closeable {
         }
     }
 
-    /** Checks all remaining parts, and the end. */
+    /** Verifies all remaining parts and the end marker. */
     void readToEnd() throws IOException {
         while (!isEnded) {
             next();
@@ -174,10 +178,11 @@ final class BackupInput implements Closeable {
     }
 
     /**
-     * {@return the slots of the next part of a log, none unless {@link #isReadable}; null at the end of the file}
+     * {@return the slots in the next part of a log, or null at the end of the file} The list is empty unless {@link
+     * #isReadable} is true.
      *
      * @throws EOFException if the file ends inside a part
-     * @throws IOException if the file is damaged
+     * @throws IOException if the file is corrupt
      */
     @Nullable
     List<Record.Chosen> nextOfLog() throws IOException {
@@ -204,7 +209,7 @@ final class BackupInput implements Closeable {
         return slots;
     }
 
-    /** {@return the last slot of the part that {@link #nextOfLog} returned last} */
+    /** {@return the last slot of the part that {@link #nextOfLog} read most recently} */
     long lastSlot() {
         return lastSlot;
     }
@@ -217,7 +222,7 @@ final class BackupInput implements Closeable {
         return new EOFException(file + " ends before its end: it is damaged, or was not written or copied completely");
     }
 
-    /** {@return all that follows, as one stream, which need not be closed} */
+    /** {@return the remaining content as one stream, which does not need to be closed} */
     InputStream content() {
         return new InputStream() {
             private Bytes part = Bytes.EMPTY;

@@ -2,7 +2,7 @@ package dev.multipaxos.operator;
 
 import org.jspecify.annotations.Nullable;
 
-/** How a backup is taken. Immutable. */
+/** The options for taking a backup. Instances are immutable. */
 public final class BackupOptions {
     private final @Nullable BackupKeys keys;
     private final boolean allowsStale;
@@ -20,18 +20,19 @@ public final class BackupOptions {
     /**
      * Encrypts the backup with AES-256-GCM.
      *
-     * @param with the keys
-     * @return the changed options
+     * @param with the encryption keys
+     * @return the modified copy
      */
     public BackupOptions withKeys(BackupKeys with) {
         return new BackupOptions(with, allowsStale);
     }
 
     /**
-     * Decides what happens if no quorum confirms within the timeout that a member is up to date.
+     * Sets whether a stale backup is allowed. This applies if no quorum confirms within the timeout that a member is up
+     * to date.
      *
-     * @param allowed true to copy the member that has executed the most, and to mark the backup as stale; false to fail
-     * @return the changed options
+     * @param allowed true to copy the member with the highest applied slot and mark the backup as stale; false to fail
+     * @return the modified copy
      */
     public BackupOptions withStaleAllowed(boolean allowed) {
         return new BackupOptions(keys, allowed);

@@ -8,9 +8,9 @@ import java.io.OutputStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes a backup as a sequence of parts. Each part has its length, its bytes, and a checksum over the previous
- * checksum, the length and the bytes. The first part is the header, and an empty part ends the file. With a key, the
- * parts between these two are encrypted by a {@link BackupCipher}.
+ * Writes a backup as a sequence of parts. Each part consists of its length, its bytes, and a checksum over the previous
+ * checksum, the length and the bytes. The first part is the header, and an empty part ends the file. If a key is given,
+ * a {@link BackupCipher} encrypts all parts in between.
  */
 final class BackupOutput {
     private final DataOutputStream out;

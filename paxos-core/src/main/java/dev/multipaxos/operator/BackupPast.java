@@ -15,8 +15,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The past in a backup file, or in a {@link BackupDirectory}: the newest intact backup and the log after it. Damaged
- * files are skipped, and whatever is missing as a result is reported by {@link #missing}.
+ * A restore source that reads a backup file or a {@link BackupDirectory}. For a directory, it uses the newest intact
+ * backup and the log after that backup. Corrupt files are skipped, and {@link #missing} reports the slots that are lost
+ * as a result.
  */
 final class BackupPast implements Past {
     private final Path snapshot;
@@ -24,10 +25,10 @@ final class BackupPast implements Past {
     private final @Nullable BackupKeys keys;
     private final List<String> warnings = new ArrayList<>();
     private List<Path> logs = List.of();
-    private long expectedSlot; // the directory is known to have held this slot
+    private long expectedSlot; // The directory is known to have contained this slot.
     private long completeMillis;
     private boolean hasProgress;
-    private String unproven = ""; // why the end of the log cannot be trusted
+    private String unproven = ""; // The reason why the end of the log cannot be trusted, or empty.
     private List<String> logProblems = List.of();
     private String missing = "";
 
@@ -42,10 +43,10 @@ final class BackupPast implements Past {
     }
 
     /**
-     * Opens a backup, or the newest intact backup of a directory that is not after the slot and the time. The backup is
-     * read completely.
+     * Opens a backup file, or the newest intact backup in a directory that is not later than the given slot and time.
+     * The backup is read completely.
      *
-     * @throws IOException if there is none
+     * @throws IOException if there is no such backup
      */
     static BackupPast open(Path place, long upToSlot, long upToMillis, @Nullable BackupKeys keys) throws IOException {
         if (Files.isDirectory(place)) {
@@ -57,8 +58,8 @@ final class BackupPast implements Past {
         }
         BackupHeader header = check.requireHeader();
         if (header.slot() > upToSlot || header.logTimeMillis() > upToMillis) {
-            throw new IOException(place + " holds the state after slot " + header.slot() + ", of "
-                    + Instant.ofEpochMilli(header.logTimeMillis()) + ", and nothing older");
+            throw new IOException(place + " contains only the state after slot " + header.slot() + " ("
+                    + Instant.ofEpochMilli(header.logTimeMillis()) + "), so an earlier state cannot be restored");
         }
         return new BackupPast(check, keys);
     }
@@ -74,7 +75,7 @@ final class BackupPast implements Past {
 
     private static BackupPast open(BackupDirectory directory, long upToSlot, long upToMillis, @Nullable BackupKeys keys)
             throws IOException {
-        // This is read first, because the log of a directory in use grows meanwhile.
+        // Read the progress record first, because the log keeps growing if the directory is in use.
         FileCheck progress = directory.checkProgress(keys);
         List<Path> backups = directory.backups();
         List<String> skipped = new ArrayList<>();
@@ -91,17 +92,17 @@ final class BackupPast implements Past {
             }
             skipped.add(check.problem());
         }
-        throw new IOException(directory.place() + " holds no "
+        throw new IOException(directory.place() + " contains no "
                 + (!skipped.isEmpty()
                         ? "usable backup:\n  " + String.join("\n  ", skipped)
-                        : backups.isEmpty() ? "backup" : "backup so old"));
+                        : backups.isEmpty() ? "backup" : "backup that is old enough"));
     }
 
     private static boolean isAfter(Path backup, long slot, long millis) {
         try (BackupInput in = BackupInput.open(backup)) {
             return in.header().slot() > slot || in.header().logTimeMillis() > millis;
         } catch (IOException e) {
-            return BackupDirectory.slotOf(backup) > slot; // Otherwise the caller checks the file and reports it.
+            return BackupDirectory.slotOf(backup) > slot; // If this is false, the caller reports the unreadable file.
         }
     }
 
@@ -120,10 +121,13 @@ final class BackupPast implements Past {
         }
     }
 
-    /** {@return why the progress record cannot vouch for the end of the log; empty if it can, or need not} */
+    /**
+     * {@return the reason why the progress record cannot confirm the end of the log} The result is empty if the record
+     * is valid or is not required.
+     */
     static String progressProblem(BackupDirectory directory, @Nullable FileCheck progress, BackupHeader backup)
             throws IOException {
-        if (progress == null) { // Earlier versions wrote none, but they did not encrypt either.
+        if (progress == null) { // Earlier versions wrote no progress record, but they did not encrypt either.
             return backup.keyId().isEmpty() || directory.logs().isEmpty()
                     ? ""
                     : directory.progress() + " is missing, so the end of the encrypted log cannot be authenticated";
@@ -135,7 +139,7 @@ final class BackupPast implements Past {
         return mismatch(progress.file(), progress.requireHeader(), backup);
     }
 
-    /** {@return why a file must not be combined with a backup; empty if it may} */
+    /** {@return the reason why a file must not be combined with a backup, or an empty string if they match} */
     static String mismatch(Path file, BackupHeader header, BackupHeader backup) {
         if (header.isOfOtherCluster(backup)) {
             return file + " is of another cluster than the backup of slot " + backup.slot();
@@ -201,7 +205,7 @@ final class BackupPast implements Past {
     @Override
     public List<String> warnings() {
         List<String> all = new ArrayList<>(warnings);
-        if (missing.isEmpty()) { // Otherwise they are part of that message.
+        if (missing.isEmpty()) { // Otherwise these problems are already part of the message about missing slots.
             all.addAll(logProblems);
         }
         return all;
@@ -239,24 +243,26 @@ final class BackupPast implements Past {
         private final Visitor visitor;
         private final List<String> problems = new ArrayList<>();
         private long next = header.slot() + 1;
-        private long damagedFrom; // the highest slot at which damage begins
+        private long damagedFrom; // The highest slot at which a corrupt range begins.
         private boolean isLastDamaged;
 
         LogScan(Visitor visitor) {
             this.visitor = visitor;
         }
 
-        /** Shows the file's slots that continue the log. {@return whether the visitor wants more} */
+        /**
+         * Passes the file's slots that continue the log to the visitor. {@return whether the visitor wants more slots}
+         */
         boolean read(Path file) throws IOException {
             isLastDamaged = false;
             long unread = BackupDirectory.slotOf(file);
-            boolean isVisiting = false; // A failure of the visitor is no damage.
+            boolean isVisiting = false; // An exception from the visitor does not indicate corruption.
             try (BackupInput in = BackupInput.open(file)) {
                 String mismatch = mismatch(file, in.header(), header);
                 if (!mismatch.isEmpty()) {
                     throw new IOException(mismatch);
                 } else if (in.header().slot() > next || isDowngrade(in.header(), header)) {
-                    return true; // The file comes after a gap, or is from before encryption was turned on.
+                    return true; // The file comes after a gap, or was written before encryption was enabled.
                 }
                 in.requireUnlocked(keys);
                 for (List<Record.Chosen> part = in.nextOfLog(); part != null; part = in.nextOfLog()) {
@@ -275,7 +281,8 @@ final class BackupPast implements Past {
             } catch (IOException e) {
                 if (isVisiting) {
                     throw e;
-                } else if (!(e instanceof EOFException)) { // A cut shows as a gap, or against the progress record.
+                    // Truncation is detected as a gap or through the progress record.
+                } else if (!(e instanceof EOFException)) {
                     problems.add(FileCheck.describe(file, e));
                     damagedFrom = Math.max(damagedFrom, unread);
                     isLastDamaged = true;

@@ -11,16 +11,16 @@ import java.nio.file.StandardCopyOption;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How far a directory is known to reach. A log file has no end marker while it grows, so only this record reveals that
- * the last one was cut or deleted. It is stored as a log file without parts, and so has the same checksums and
- * authentication.
+ * Records the last slot that a backup directory is known to contain. A log file has no end marker while it grows, so
+ * only this record reveals that the last log file was truncated or deleted. The record is stored as a log file without
+ * parts, and therefore has the same checksums and authentication.
  *
- * @param slot the directory has held this slot durably
- * @param completeMillis every command that was acknowledged before this time is in the slots up to there
+ * @param slot the last slot that was durably stored in the directory
+ * @param completeMillis every command that was acknowledged before this time is in the slots up to {@code slot}
  */
 record BackupProgress(long slot, long completeMillis) {
 
-    /** {@return what a backup holds by itself} */
+    /** {@return the progress that a backup represents without any log files} */
     static BackupProgress of(BackupHeader backup) {
         return new BackupProgress(
                 backup.slot(),
@@ -32,7 +32,7 @@ record BackupProgress(long slot, long completeMillis) {
         return new BackupProgress(header.slot(), header.writtenMillis());
     }
 
-    /** Replaces the directory's record atomically. After a power failure the previous record may be back. */
+    /** Replaces the directory's record atomically. A power failure may bring back the previous record. */
     void write(BackupDirectory directory, BackupHeader base, long instanceId, BackupCipher.@Nullable Key key)
             throws IOException {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();

@@ -6,12 +6,12 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The result of verifying a backup file, or a directory of backups.
+ * The result of verifying a backup file or a directory of backups.
  *
- * @param files every file that was read, by name
- * @param restorable the slots that can be restored, ascending
- * @param problems damaged files and missing slots, for people; empty if the backup is intact
- * @param notes remarks that do not affect a restore, for people
+ * @param files all files that were read, sorted by name
+ * @param restorable the slots that can be restored, in ascending order
+ * @param problems human-readable descriptions of corrupt files and missing slots; empty if the backup is intact
+ * @param notes human-readable remarks that do not affect a restore
  */
 public record BackupReport(List<File> files, List<Slots> restorable, List<String> problems, List<String> notes) {
 
@@ -24,13 +24,13 @@ public record BackupReport(List<File> files, List<Slots> restorable, List<String
     }
 
     /**
-     * One file.
+     * The result for one file.
      *
      * @param path the file
-     * @param isLog whether it holds a part of the log instead of a snapshot
+     * @param isLog whether the file contains part of the log instead of a snapshot
      * @param slots the slot of the snapshot, or the readable slots of the log; null if there are none
-     * @param keyId the id of the key that encrypts it; empty if it is not encrypted
-     * @param problem what is wrong with it; empty if it is intact
+     * @param keyId the id of the encryption key; empty if the file is not encrypted
+     * @param problem a description of the problem; empty if the file is intact
      */
     public record File(Path path, boolean isLog, @Nullable Slots slots, String keyId, String problem) {}
 
@@ -48,12 +48,12 @@ public record BackupReport(List<File> files, List<Slots> restorable, List<String
     }
 
     /**
-     * Reads every byte of a backup, and continues after a damaged file. A directory may be in use by {@link
-     * Operator#follow}.
+     * Verifies every byte of a backup. A corrupt file does not stop the verification. A directory may be in use by
+     * {@link Operator#follow} at the same time.
      *
-     * @param backup a file, a directory that {@code follow} keeps, or a directory of files whose names end with {@code
-     *     .paxos}
-     * @param keys decrypt and authenticate encrypted files; null to check only their checksums
+     * @param backup a backup file, a directory maintained by {@code follow}, or a directory of files whose names end
+     *     with {@code .paxos}
+     * @param keys the keys that decrypt and authenticate encrypted files, or null to verify only their checksums
      * @return the result
      * @throws IOException if the directory cannot be listed
      */

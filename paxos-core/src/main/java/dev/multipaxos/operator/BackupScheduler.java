@@ -11,8 +11,8 @@ import java.util.concurrent.FutureTask;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Takes the backups of a directory that {@link LogCopy} keeps. Periodic backups run on a thread of their own, because
- * one may take longer than the members keep the log. Owned by the thread of the {@code LogCopy}.
+ * Takes the backups for a directory that {@link LogCopy} maintains. Periodic backups run on a separate thread, because
+ * a backup may take longer than the members retain the log. An instance is owned by the thread of the {@code LogCopy}.
  */
 final class BackupScheduler implements AutoCloseable {
     private static final long RETRY_NANOS = 60_000_000_000L;
@@ -22,10 +22,10 @@ final class BackupScheduler implements AutoCloseable {
     private final BackupOptions options;
     private final long everyMillis;
     private final FollowListener listener;
-    private long retryNanos = System.nanoTime(); // no periodic backup begins before this time
+    private long retryNanos = System.nanoTime(); // No periodic backup starts before this time.
     private boolean isRequested;
     private @Nullable FutureTask<BackupHeader> running;
-    private @Nullable Thread thread; // the last one
+    private @Nullable Thread thread; // The most recently started backup thread.
 
     BackupScheduler(
             ClusterProbe probe,
@@ -68,7 +68,7 @@ final class BackupScheduler implements AutoCloseable {
         return newest;
     }
 
-    /** Waits for the running backup, or takes one. {@return its header} */
+    /** Waits for the running backup, or takes a new backup if none is running. {@return the backup's header} */
     BackupHeader take() throws IOException {
         FutureTask<BackupHeader> task = running;
         return task == null ? copy() : result(task);

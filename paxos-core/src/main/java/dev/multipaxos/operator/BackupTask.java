@@ -35,12 +35,13 @@ final class BackupTask {
     /** A finished backup. */
     record Taken(BackupHeader header, BackupResult result) {}
 
-    /** The outcome of a read barrier at one member; the failure is empty if the member has passed it. */
+    /** The outcome of a read barrier on one member. {@code failure} is empty if the member passed the barrier. */
     private record Barrier(Entry member, long slot, String failure) {}
 
     private final ClusterProbe probe;
     private final BackupOptions options;
-    private final Map<Integer, String> failed = new LinkedHashMap<>(); // why the copy from a member failed
+    // Maps the id of a member to the reason why copying from it failed.
+    private final Map<Integer, String> failed = new LinkedHashMap<>();
 
     BackupTask(ClusterProbe probe, BackupOptions options) {
         this.probe = probe;
@@ -93,7 +94,9 @@ final class BackupTask {
         }
     }
 
-    /** {@return the member to copy; one that has failed the barrier only if stale backups are allowed} */
+    /**
+     * {@return the member to copy from} A member that failed the barrier is selected only if stale backups are allowed.
+     */
     private Barrier select() throws IOException {
         long deadline = System.nanoTime() + probe.requests().timeout().toNanos();
         List<Barrier> barriers;
@@ -127,7 +130,7 @@ final class BackupTask {
     private List<Entry> candidates() throws IOException {
         List<Entry> sources;
         try {
-            // After a failure the first member to respond may be the failed one, so the others get the whole timeout.
+            // After a failure, the failed member may respond first, so the other members get the full timeout.
             sources = probe.sources(id -> !failed.isEmpty() && !failed.containsKey(id));
         } catch (PaxosException.Unavailable e) {
             throw failed.isEmpty() ? e : new PaxosException.Unavailable(e.getMessage() + failedCopies());
@@ -145,7 +148,7 @@ final class BackupTask {
         return failed.values().stream().map(why -> "\n  " + why).collect(Collectors.joining());
     }
 
-    /** {@return an outcome for each candidate, in their order} */
+    /** {@return an outcome for each candidate, in the order of the candidates} */
     private List<Barrier> passBarriers(List<Entry> candidates, long deadline) throws IOException {
         BlockingQueue<Barrier> arrivals = new LinkedBlockingQueue<>();
         for (Entry member : candidates) {

@@ -16,9 +16,9 @@ final class BackupVerifier {
     private final List<BackupReport.File> files = new ArrayList<>();
     private final List<String> problems = new ArrayList<>();
     private final List<String> notes = new ArrayList<>();
-    private final List<FileCheck> backups = new ArrayList<>(); // the intact ones
-    private final List<FileCheck> logs = new ArrayList<>(); // those with readable slots
-    private int exposed; // unencrypted files that other users can read
+    private final List<FileCheck> backups = new ArrayList<>(); // The intact backups.
+    private final List<FileCheck> logs = new ArrayList<>(); // The log files that have readable slots.
+    private int exposed; // The number of unencrypted files that other users can read.
 
     BackupVerifier(@Nullable BackupKeys keys) {
         this.keys = keys;
@@ -41,7 +41,7 @@ final class BackupVerifier {
     }
 
     private void checkDirectory(BackupDirectory directory) throws IOException {
-        // This is read first, because the log of a directory in use grows meanwhile.
+        // Read the progress record first, because the log keeps growing if the directory is in use.
         FileCheck progress = directory.checkProgress(keys);
         for (Path file : directory.files("")) {
             checkFile(file, false);
@@ -71,7 +71,7 @@ final class BackupVerifier {
             if (isAlone) {
                 problem = cut;
             } else {
-                notes.add(cut); // If slots were lost, the check of continuity reports them.
+                notes.add(cut); // If slots were lost, the continuity check reports them.
             }
         }
         if (!problem.isEmpty()) {
@@ -106,14 +106,14 @@ final class BackupVerifier {
         }
         long expected = progress == null ? 0 : progress.lastSlot();
         for (Path log : directory.logs()) {
-            // A file that was begun during this check is newer than what was read.
+            // Skip files that were created during this check, because they are newer than the files that were read.
             if (files.stream().anyMatch(file -> file.path().equals(log))) {
                 expected = Math.max(expected, BackupDirectory.slotOf(log) - 1);
             }
         }
         List<Slots> ranges = restorable();
         for (int i = 0; i < ranges.size(); i++) {
-            // The backup that begins the next range replaces its own slot. The log may not have reached it yet.
+            // The backup that starts the next range covers its own slot. The log may not have reached that slot yet.
             long end =
                     i + 1 < ranges.size() ? Math.min(expected, ranges.get(i + 1).first() - 1) : expected;
             if (ranges.get(i).last() < end) {

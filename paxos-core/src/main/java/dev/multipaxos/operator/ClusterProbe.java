@@ -27,15 +27,15 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the members of one cluster. A survey contacts all known addresses in parallel, then the addresses that the
- * responses name. The probe remembers the members between surveys, so it still finds the cluster after every seed has
- * been replaced, and it stays with the cluster that responded first. Any thread.
+ * Discovers the members of one cluster. A survey contacts all known addresses in parallel, and then the addresses
+ * listed in the responses. The probe remembers the members between surveys, so it still finds the cluster after every
+ * seed has been replaced. It stays bound to the cluster that responded first. Any thread may call it.
  */
 final class ClusterProbe {
-    /** After the first response of a healthy member, slower members get this much more time at most. */
+    /** The maximum extra time that slower members get after the first healthy member has responded. */
     private static final long GRACE_NANOS_MAX = 500_000_000L;
 
-    /** Only members of a cluster other than the expected one have responded. */
+    /** Thrown if only members of a different cluster than the expected one have responded. */
     static final class OtherCluster extends IOException {
         private static final long serialVersionUID = 1;
 
@@ -62,7 +62,7 @@ final class ClusterProbe {
         this.seeds = seeds.stream().map(String::strip).toList();
     }
 
-    /** Accepts only the cluster of a backup from now on, and also looks for it where its members were. */
+    /** Binds the probe to the cluster of a backup, and adds the member addresses recorded in the backup. */
     void expect(BackupHeader backup, String source) {
         cluster = backup.cluster();
         learnInstance(backup.instanceId());
@@ -70,7 +70,7 @@ final class ClusterProbe {
         expected = source;
     }
 
-    /** Remembers the first instance id that is known. {@return whether the id can be that of this cluster} */
+    /** Records the instance id, unless one is already known. {@return whether the id can belong to this cluster} */
     boolean learnInstance(long id) {
         return !InstanceId.differ(id, instance.updateAndGet(known -> InstanceId.isKnown(known) ? known : id));
     }
@@ -80,8 +80,8 @@ final class ClusterProbe {
     }
 
     /**
-     * Describes a member, and fails if another cluster has taken its address. The handshake of a request cannot tell
-     * clusters apart that were bootstrapped with the same configuration.
+     * Requests a member's description, and fails if a node of another cluster now uses the address. The handshake of a
+     * request cannot distinguish clusters that were bootstrapped with the same configuration.
      */
     CompletableFuture<Description> identify(String member) {
         return requests().describe(member).thenApply(description -> {
@@ -122,10 +122,10 @@ final class ClusterProbe {
     }
 
     /**
-     * Contacts every address once. Returns when all have responded or failed, at the latest after the timeout.
+     * Contacts every address once. Returns when all requests have completed or failed, or after the timeout.
      *
-     * @param awaited the members that get the whole timeout even after a healthy member has responded
-     * @param withStatus whether the status is requested, which needs the permission to operate
+     * @param awaited selects the members that get the full timeout even after a healthy member has responded
+     * @param withStatus whether to request the status, which requires the permission to operate
      * @throws PaxosException.Unavailable if no node responds
      * @throws PaxosException.InvalidConfiguration if the seeds belong to different clusters
      */
@@ -142,7 +142,7 @@ final class ClusterProbe {
         private final Set<String> contacted = new LinkedHashSet<>();
         private final Map<String, Response> responses = new LinkedHashMap<>();
         private final List<Description> descriptions = new ArrayList<>();
-        private String foreign = ""; // the address of a node of another cluster
+        private String foreign = ""; // The address of a node that belongs to another cluster, or empty.
 
         Round(IntPredicate awaited, boolean withStatus) {
             this.awaited = awaited;
@@ -242,8 +242,8 @@ final class ClusterProbe {
             }
             boolean isSame = id == cluster && learnInstance(description.instanceId());
             if (!isSame && !wasPinned && seeds.contains(address)) {
-                throw new PaxosException.InvalidConfiguration(List.of(
-                        expected + " and " + address + " belong to different clusters: name the members of one"));
+                throw new PaxosException.InvalidConfiguration(List.of(expected + " and " + address
+                        + " belong to different clusters: specify the members of only one cluster"));
             }
             return isSame;
         }
@@ -253,7 +253,10 @@ final class ClusterProbe {
                     || newest().members().stream().anyMatch(id -> awaited.test(id) && responseOf(id) == null);
         }
 
-        /** A joining, removed or isolated node may know an old membership. */
+        /**
+         * Returns the description with the newest membership. A joining, removed or isolated node may report an old
+         * membership.
+         */
         private Description newest() {
             return descriptions.stream()
                     .max(Comparator.comparingLong(Description::version)
@@ -284,7 +287,10 @@ final class ClusterProbe {
             return new ClusterSurvey(members, newest.leader(), newest.isSettled());
         }
 
-        /** {@return the best response of a node: one with a status, and then one from the node's own address} */
+        /**
+         * {@return the best response from a node} A response with a status is preferred, and after that a response from
+         * the node's own address.
+         */
         private @Nullable Response responseOf(int id) {
             String own = newest().addresses().getOrDefault(id, "");
             return responses.values().stream()

@@ -21,15 +21,15 @@ public record ClusterSurvey(List<Entry> members, int leader, boolean settled) {
     }
 
     /**
-     * One member.
+     * The result for one member.
      *
-     * @param id its node id
-     * @param address the address that the other members use for it; empty if they know none
-     * @param reachedAt the address at which it responded, which differs behind a tunnel; else the same as {@code
-     *     address}
-     * @param isWitness whether it is known to have no state machine
-     * @param status its status; null if it sent none
-     * @param failure why there is no status; else empty
+     * @param id the node id
+     * @param address the address that the other members use for this member; empty if they know none
+     * @param reachedAt the address at which the member responded. It equals {@code address} unless the member was
+     *     reached by another route, such as a tunnel
+     * @param isWitness whether the member is known to have no state machine
+     * @param status the member's status; null if it sent none
+     * @param failure the reason why there is no status; empty if there is a status
      */
     public record Entry(
             int id,
@@ -39,7 +39,7 @@ public record ClusterSurvey(List<Entry> members, int leader, boolean settled) {
             @Nullable NodeStatus status,
             String failure) {
 
-        /** Lower is better. A ready follower comes first, so that the leader is spared the work. */
+        /** Returns a rank where lower is better. A ready follower comes first, to keep load off the leader. */
         private int rank() {
             if (status == null) {
                 return 4;
@@ -55,8 +55,8 @@ public record ClusterSurvey(List<Entry> members, int leader, boolean settled) {
     }
 
     /**
-     * {@return the members that sent a status, the healthiest first: ready followers, a ready leader, members that are
-     * not ready, and last those that know no leader}
+     * {@return the members that sent a status, healthiest first} The order is: ready followers, a ready leader, members
+     * that are not ready, and members that know no leader.
      */
     public List<Entry> responding() {
         return members.stream()

@@ -9,13 +9,13 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The result of reading one file of a backup completely. Without keys, an encrypted file has its checksums checked, but
- * is not authenticated.
+ * The result of reading one file of a backup completely. Without keys, the checksums of an encrypted file are verified,
+ * but the file is not authenticated.
  *
  * @param file the file
- * @param header its header; null if that cannot be read
+ * @param header the file's header; null if it cannot be read
  * @param lastSlot the slot of a backup, or the last readable slot of a log; 0 if there is none
- * @param problem what is wrong, with the name of the file; empty if the file is intact
+ * @param problem a description of the problem, including the file name; empty if the file is intact
  * @param isCut whether a log ends inside a part, as it does while the part is being written or after a crash
  */
 record FileCheck(Path file, @Nullable BackupHeader header, long lastSlot, String problem, boolean isCut) {
@@ -74,7 +74,10 @@ record FileCheck(Path file, @Nullable BackupHeader header, long lastSlot, String
         }
     }
 
-    /** {@return a failure to read a file, with the file's name; an interrupt is no fault of the file, and is thrown} */
+    /**
+     * {@return a message for a failure to read a file, including the file name} If the thread was interrupted, the file
+     * is not at fault and the failure is rethrown.
+     */
     static String describe(Path file, IOException failure) throws IOException {
         if (Thread.currentThread().isInterrupted()) {
             throw failure;

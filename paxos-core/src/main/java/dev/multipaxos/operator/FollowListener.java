@@ -1,19 +1,20 @@
 package dev.multipaxos.operator;
 
-/** Observes {@link Operator#follow}. Any thread may call the methods, and the copy waits for them. */
+/** Observes {@link Operator#follow}. The methods may be called on any thread, and the copy waits until they return. */
 public interface FollowListener {
 
     /**
-     * Reports an event: a finished backup, a switch to another member, a gap, the start or the end of a stall.
+     * Reports an event, such as a finished backup, a switch to another member, a gap, or the start or end of a stall.
      *
-     * @param message the event, for people
+     * @param message a human-readable description of the event
      */
     void event(String message);
 
     /**
-     * Reports the state of the copy: about once a second, and less often while a request waits for its timeout.
+     * Reports the state of the copy. This is called about once a second, and less often while a request waits for its
+     * timeout.
      *
-     * @param status the state
+     * @param status the current state
      */
     default void status(FollowStatus status) {}
 }

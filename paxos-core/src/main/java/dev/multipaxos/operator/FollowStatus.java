@@ -7,9 +7,9 @@ import java.time.Duration;
  *
  * @param copiedSlot the last slot that is durable in the directory
  * @param clusterSlot the highest slot that a member has reported as chosen; it is out of date during a stall
- * @param lag the directory holds every command that was acknowledged more than this long ago. A quorum confirms
- *     that about once a second
- * @param stall why the copy has made no progress for longer than the timeout; empty if it is not stalled
+ * @param lag the directory contains every command that was acknowledged more than this duration ago. A quorum confirms
+ *     this about once a second
+ * @param stall the reason why the copy has made no progress for longer than the timeout; empty if it is not stalled
  */
 public record FollowStatus(long copiedSlot, long clusterSlot, Duration lag, String stall) {
 

@@ -4,13 +4,17 @@ import java.time.Duration;
 import java.util.function.LongSupplier;
 
 /**
- * Measures how far a {@link LogCopy} lags, and reports stalls. A member that sends nothing may be idle or may be stuck,
- * so the copy is up to date only when it reaches a slot that a quorum has confirmed. Owned by the thread of the copy.
+ * Measures how far a {@link LogCopy} lags, and reports stalls. A member that sends no slots may be idle or stuck, so
+ * the copy is up to date only when it reaches a slot that a quorum has confirmed. An instance is owned by the thread of
+ * the copy.
  */
 final class LagMonitor {
     private static final long STATUS_NANOS = 1_000_000_000L;
     private static final long REMINDER_NANOS = 60_000_000_000L;
-    /** An idle cluster confirms once a second, so a shorter timeout would report stalls that are none. */
+    /**
+     * The minimum stall timeout. An idle cluster confirms only once a second, so a shorter timeout would report false
+     * stalls.
+     */
     private static final long STALL_NANOS_MIN = 3_000_000_000L;
 
     private static final long NO_TARGET = -1;
@@ -19,11 +23,11 @@ final class LagMonitor {
     private final LongSupplier currentMillis;
     private final long stallNanos;
     private final FollowListener listener;
-    private final long recordedSlot; // the directory held this slot once, but damage may have taken it
+    private final long recordedSlot; // The directory once contained this slot, but may have lost it to corruption.
     private long copiedSlot;
     private long clusterSlot;
-    private long completeMillis; // everything acknowledged before this time is copied
-    private long targetSlot = NO_TARGET; // confirmed, but not copied yet
+    private long completeMillis; // All commands acknowledged before this time have been copied.
+    private long targetSlot = NO_TARGET; // A slot that is confirmed but not yet copied.
     private long targetMillis;
     private long progressNanos;
     private long completeNanos;
@@ -79,7 +83,10 @@ final class LagMonitor {
         return copiedSlot;
     }
 
-    /** A quorum has confirmed that the slot includes every command acknowledged before the time. */
+    /**
+     * Records a quorum's confirmation that the log up to this slot includes every command acknowledged before the given
+     * time.
+     */
     void confirmed(long slot, long beforeMillis) {
         targetSlot = slot;
         targetMillis = beforeMillis;
@@ -91,7 +98,7 @@ final class LagMonitor {
         clusterSlot = Math.max(clusterSlot, slot);
     }
 
-    /** The directory durably holds the slot. */
+    /** Records that the slot is durable in the directory. */
     void copied(long slot) {
         copiedSlot = Math.max(copiedSlot, slot);
         chosen(slot);
@@ -127,7 +134,7 @@ final class LagMonitor {
                 : "no quorum confirms that slot " + copiedSlot + " is the last one";
     }
 
-    /** Tells the listener whatever is due. */
+    /** Sends the events and status reports that are due to the listener. */
     void report() {
         long now = nanoTime.getAsLong();
         boolean wasStalled = isStalled;

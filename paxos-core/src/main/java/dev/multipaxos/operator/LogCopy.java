@@ -37,18 +37,18 @@ final class LogCopy {
     private final LagMonitor lag;
     private final LogSource source;
     private BackupHeader newest;
-    private BackupCipher.@Nullable Key key; // that of the current log file
+    private BackupCipher.@Nullable Key key; // The key of the current log file.
     private @Nullable BackupProgress stored;
-    private @Nullable FileChannel file; // null until the next part arrives
+    private @Nullable FileChannel file; // This is null until the next part arrives.
     private @Nullable BackupOutput log;
-    private final List<Path> written = new ArrayList<>(); // the log files of this run after the newest backup
-    private long next; // the slot that the log continues with
-    private int failures; // in a row
+    private final List<Path> written = new ArrayList<>(); // The log files that this run wrote after the newest backup.
+    private long next; // The next slot to copy.
+    private int failures; // The number of consecutive failures.
 
     /**
      * Runs until the thread is interrupted.
      *
-     * @param waitsAtStart whether a directory that has a backup is continued even if no member responds at first
+     * @param waitsAtStart whether to resume a directory that already has a backup even if no member responds at first
      */
     static void run(
             ClusterProbe probe,
@@ -63,7 +63,7 @@ final class LogCopy {
                 FileLock mine = lock(lock);
                 BackupScheduler backups = new BackupScheduler(probe, directory, options, every.toMillis(), listener)) {
             if (mine == null) {
-                throw new IOException(place + " is kept up to date by somebody else");
+                throw new IOException(place + " is in use by another continuous backup");
             }
             LogCopy copy = new LogCopy(probe, directory, options, backups, listener);
             if (!waitsAtStart) {
@@ -71,7 +71,7 @@ final class LogCopy {
             }
             copy.follow();
         } catch (IOException e) {
-            if (!Thread.currentThread().isInterrupted()) { // an interrupt is the regular end
+            if (!Thread.currentThread().isInterrupted()) { // An interrupt is the normal way to stop.
                 throw e;
             }
         }
@@ -80,7 +80,7 @@ final class LogCopy {
     private static @Nullable FileLock lock(FileChannel file) throws IOException {
         try {
             return file.tryLock();
-        } catch (OverlappingFileLockException e) { // this process holds it
+        } catch (OverlappingFileLockException e) { // This process already holds the lock.
             return null;
         }
     }
@@ -111,7 +111,7 @@ final class LogCopy {
         this.source = new LogSource(probe, lag, listener);
     }
 
-    /** {@return the newest intact backup of the directory; a backup is taken if there is none} */
+    /** {@return the newest intact backup in the directory} If there is none, a backup is taken. */
     private static BackupHeader resume(
             ClusterProbe probe,
             BackupDirectory directory,
@@ -127,7 +127,8 @@ final class LogCopy {
             }
             probe.expect(any, "the backups in " + directory.place());
             FileCheck progress = directory.checkProgress(null);
-            if (progress != null && progress.isIntact()) { // It may know the instance id when the backup does not.
+            // The record may have the instance id even if the backup does not.
+            if (progress != null && progress.isIntact()) {
                 probe.learnInstance(progress.requireHeader().instanceId());
             }
         }
@@ -141,14 +142,14 @@ final class LogCopy {
                 }
                 return header;
             }
-            listener.event("WARNING: " + check.problem() + ". A new backup is taken");
+            listener.event("WARNING: " + check.problem() + ". A new backup will be taken");
             backups.request();
         }
         awaitFirstCommand(probe, listener);
         return backups.take();
     }
 
-    /** A cluster has no snapshot before its first slot. */
+    /** Waits for the first command, because a cluster has no snapshot before its first slot. */
     private static void awaitFirstCommand(ClusterProbe probe, FollowListener listener) throws IOException {
         for (int round = 0;
                 probe.sources(id -> true).stream().allMatch(member -> member.executedSlot() == 0);
@@ -160,13 +161,14 @@ final class LogCopy {
         }
     }
 
-    /** {@return what the directory holds at the start, given the last slot of its log} */
+    /** {@return the directory's progress at startup, given the last slot of its log} */
     private static BackupProgress reached(
             BackupDirectory directory, BackupHeader newest, long last, @Nullable BackupKeys keys) throws IOException {
         FileCheck check = directory.checkProgress(keys);
         if (check != null && check.isIntact() && !check.requireHeader().isOfOtherCluster(newest)) {
             BackupProgress stored = BackupProgress.stored(check.requireHeader());
-            // Slots that were lost to damage stay in the record, so that a restore notices until they are copied again.
+            // Slots lost to corruption stay in the record, so that a restore detects the loss until they are copied
+            // again.
             return new BackupProgress(Math.max(last, stored.slot()), stored.completeMillis());
         }
         return new BackupProgress(
@@ -201,9 +203,9 @@ final class LogCopy {
         }
     }
 
-    /** Copies the next part. A log file begins right after each backup, so that older files can be deleted. */
+    /** Copies the next part. A new log file starts right after each backup, so that older files can be deleted. */
     private void step() throws IOException {
-        source.address(); // A member of another cluster must end the copy before anything is taken from it.
+        source.address(); // If the member belongs to another cluster, this fails before any data is copied.
         BackupHeader later = backups.poll(newest);
         if (!later.equals(newest)) {
             newest = later;
@@ -225,7 +227,10 @@ final class LogCopy {
         }
     }
 
-    /** Without the newest backup and the log after it, the current state cannot be restored. */
+    /**
+     * Takes a new backup if the newest backup or a log file after it was deleted, because the current state cannot be
+     * restored without them.
+     */
     private void replaceDeletedFiles() throws IOException {
         written.removeIf(path -> BackupDirectory.slotOf(path) <= newest.slot());
         Path missing = Stream.concat(Stream.of(directory.backup(newest.slot())), written.stream())
@@ -233,7 +238,7 @@ final class LogCopy {
                 .findFirst()
                 .orElse(null);
         if (missing != null) {
-            listener.event("WARNING: " + missing + " has disappeared, so a new backup is taken");
+            listener.event("WARNING: " + missing + " has disappeared, so a new backup will be taken");
             newest = backups.take();
             written.clear();
             continueAt(newest.slot() + 1);
@@ -241,13 +246,16 @@ final class LogCopy {
         }
     }
 
-    /** The member has trimmed the next slot. Another member may have it; otherwise the log resumes after a backup. */
+    /**
+     * Handles the case that the member has trimmed the next slot. Another member may still have the slot. Otherwise the
+     * log resumes after a backup.
+     */
     private void bridgeGap(String why) throws IOException {
         if (source.findHolder(next)) {
             return;
         }
         long last = directory.lastSlot();
-        if (last >= next) { // The copy had gone back to begin a file after a backup.
+        if (last >= next) { // The copy had rewound to start a new file after a backup.
             continueAt(last + 1);
             return;
         }
@@ -255,7 +263,8 @@ final class LogCopy {
             listener.event("WARNING: no member has slot " + next + " any more, so the log waits for a new backup");
             newest = backups.take();
         }
-        if (next <= newest.slot()) { // A backup that was running already may be too old; then the next step retries.
+        // A backup that was already running may be too old, in which case the next step retries.
+        if (next <= newest.slot()) {
             listener.event("WARNING: " + why + ": slots " + next + " to " + newest.slot()
                     + " are missing from the log, which continues after the backup of slot " + newest.slot());
             continueAt(newest.slot() + 1);
@@ -300,7 +309,7 @@ final class LogCopy {
         }
     }
 
-    /** Ends the current file. The next file begins with the slot. */
+    /** Closes the current file. The next file starts at the given slot. */
     private void continueAt(long slot) throws IOException {
         endFile();
         next = slot;

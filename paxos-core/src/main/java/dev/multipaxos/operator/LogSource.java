@@ -14,8 +14,8 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The member from which a {@link LogCopy} reads. It is replaced when it fails, when it stops advancing, and when it
- * cannot keep up with the cluster. Owned by the thread of the copy.
+ * Selects the member from which a {@link LogCopy} reads. The member is replaced when it fails, stops advancing, or
+ * cannot keep up with the cluster. An instance is owned by the thread of the copy.
  */
 final class LogSource {
     private static final int PART_BYTES = 1 << 20;
@@ -28,7 +28,7 @@ final class LogSource {
     private final ClusterProbe probe;
     private final LagMonitor lag;
     private final FollowListener listener;
-    private final List<Integer> abandoned = new ArrayList<>(); // the most recently abandoned member is last
+    private final List<Integer> abandoned = new ArrayList<>(); // The most recently abandoned member is last.
     private @Nullable Entry member;
     private String announced = "";
     private long selectedNanos;
@@ -43,7 +43,7 @@ final class LogSource {
         this.listener = listener;
     }
 
-    /** {@return the address of the member; the healthiest one is selected if there is none} */
+    /** {@return the address of the current member} If there is no current member, the healthiest member is selected. */
     String address() throws IOException {
         Entry current = member;
         if (current == null) {
@@ -60,7 +60,7 @@ final class LogSource {
         barrier = null;
         selectedNanos = System.nanoTime();
         if (!next.reachedAt().equals(announced)) {
-            // A stall is reported by the monitor, not by a line for each member that is tried.
+            // During a stall, the monitor reports the problem. Do not report each member that is tried.
             if (announced.isEmpty() || !lag.isStalled()) {
                 listener.event("copying the log from " + next.reachedAt()
                         + (announced.isEmpty() ? "" : " instead of " + announced + ": " + lag.obstacle()));
@@ -69,7 +69,7 @@ final class LogSource {
         }
     }
 
-    /** Gives up the member. All other members are tried before it is selected again. */
+    /** Abandons the current member. All other members are tried before it is selected again. */
     void abandon() {
         if (member != null) {
             abandoned.remove((Integer) member.id());
@@ -92,7 +92,9 @@ final class LogSource {
         return response;
     }
 
-    /** Collects or requests the confirmation of a quorum, without waiting, and abandons a member that is stuck. */
+    /**
+     * Requests a quorum's confirmation or collects its result, without blocking. Abandons the member if it is stuck.
+     */
     void check() throws IOException {
         String from = address();
         long now = System.nanoTime();
@@ -101,9 +103,10 @@ final class LogSource {
             barrier = null;
             try {
                 long slot = Waits.await(pending);
-                if (slot < copiedAtBarrier) { // Clusters without an instance id can be told apart only by this.
-                    throw new IOException(from + " is of another cluster: a quorum confirms that its log ends at slot "
-                            + slot + ", but slot " + copiedAtBarrier + " was copied already. Use another directory");
+                if (slot < copiedAtBarrier) { // This is the only way to distinguish clusters without an instance id.
+                    throw new IOException(
+                            from + " belongs to another cluster: a quorum confirms that its log ends at slot " + slot
+                                    + ", but slot " + copiedAtBarrier + " was already copied. Use another directory");
                 }
                 lag.confirmed(slot, barrierMillis);
             } catch (PaxosException.Unavailable e) {
@@ -124,7 +127,7 @@ final class LogSource {
         }
     }
 
-    /** Switches to a member that still has the slot. {@return whether there is one} */
+    /** Switches to a member that still has the slot. {@return whether there is such a member} */
     boolean findHolder(long slot) throws IOException {
         for (Entry other : probe.sources(id -> true)) {
             try {

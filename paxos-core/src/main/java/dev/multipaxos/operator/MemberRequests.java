@@ -29,14 +29,14 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
 /**
- * Sends requests to single members, each on a connection of its own. Futures fail with {@link
- * PaxosException.Unavailable}, whose message begins with the member's address. Any thread.
+ * Sends requests to individual members, with a separate connection for each request. Futures fail with {@link
+ * PaxosException.Unavailable}, whose message begins with the member's address. Any thread may call the methods.
  *
- * @param transport reaches the members
+ * @param transport the transport that connects to the members
  * @param group the members' group
- * @param cluster members of another cluster refuse the requests; or {@link #ANY_CLUSTER}
+ * @param cluster the expected cluster id, or {@link #ANY_CLUSTER}; members of another cluster reject the requests
  * @param timeout how long to wait for a response
- * @param snapshotTimeout how long to wait for a member that responds, but makes no progress with a snapshot
+ * @param snapshotTimeout how long to wait for a member that responds but makes no progress with a snapshot
  */
 record MemberRequests(Transport transport, int group, long cluster, Duration timeout, Duration snapshotTimeout) {
     static final long ANY_CLUSTER = 0;
@@ -48,7 +48,7 @@ record MemberRequests(Transport transport, int group, long cluster, Duration tim
         return new MemberRequests(transport, group, id, timeout, snapshotTimeout);
     }
 
-    /** {@return who a member is, and what it knows of the others} */
+    /** {@return the member's identity and its view of the membership} */
     CompletableFuture<Description> describe(String member) {
         return send(member, new Describe(1), Description.class);
     }
@@ -59,7 +59,7 @@ record MemberRequests(Transport transport, int group, long cluster, Duration tim
     }
 
     /**
-     * Has a member pass a linearizable read barrier, which needs a quorum.
+     * Asks a member to pass a linearizable read barrier, which needs a quorum.
      *
      * @return a slot that the member has executed, and that includes every command acknowledged before this call
      */
@@ -71,8 +71,9 @@ record MemberRequests(Transport transport, int group, long cluster, Duration tim
     }
 
     /**
-     * A member of an earlier version has responded with its status. It passes the same barrier for an empty
-     * linearizable query, and does so before the authorizer or the state machine can reject the query.
+     * Obtains a read index from a member of an earlier version, which responds to the read index request with its
+     * status. Such a member passes the same barrier for an empty linearizable query, and does so before the authorizer
+     * or the state machine can reject the query.
      */
     private CompletableFuture<Long> readIndexByQuery(String member) {
         return send(member, new Query(1, ReadTerms.Guarantee.LINEARIZABLE, Bytes.EMPTY), ClientMessage.class)
@@ -85,7 +86,7 @@ record MemberRequests(Transport transport, int group, long cluster, Duration tim
                 });
     }
 
-    /** {@return a snapshot that reaches the slot; the member takes one if it has none} */
+    /** {@return a snapshot that includes the slot} The member takes a new snapshot if necessary. */
     CompletableFuture<Operated> snapshot(String member, long slot) {
         return snapshot(member, slot, 0, System.nanoTime());
     }
@@ -97,7 +98,8 @@ record MemberRequests(Transport transport, int group, long cluster, Duration tim
             } else if (response.status() != Status.UNKNOWN && response.status() != Status.OVERLOADED) {
                 throw refusal(member, response);
             }
-            boolean isUnreported = response.status() == Status.UNKNOWN && response.bytes() == 0; // an earlier version
+            // Earlier versions report no progress.
+            boolean isUnreported = response.status() == Status.UNKNOWN && response.bytes() == 0;
             long since = isUnreported || response.bytes() > progress ? System.nanoTime() : progressNanos;
             if (System.nanoTime() - since > snapshotTimeout.toNanos()) {
                 throw new PaxosException.Unavailable(member + ": the snapshot has made no progress for "
@@ -114,7 +116,8 @@ record MemberRequests(Transport transport, int group, long cluster, Duration tim
         Operate request = new Operate(1, Task.ROTATE_KEYS, 0, token, snapshotTimeout.toMillis(), 0, 0, 0);
         return status(member)
                 .thenCompose(status -> {
-                    if (status.membership().phase1() == 0) { // the same version began to report its quorums
+                    // Quorum sizes are reported since the version that added key rotation.
+                    if (status.membership().phase1() == 0) {
                         throw new PaxosException.Unavailable(
                                 member + ": its library version cannot finish a key rotation. Upgrade it first");
                     }
@@ -124,7 +127,7 @@ record MemberRequests(Transport transport, int group, long cluster, Duration tim
                 .thenApply(status -> status.security().encryption());
     }
 
-    /** Repeats a request until the member, which enforces the deadline, has an outcome. */
+    /** Repeats a request until the member reports an outcome. The member enforces the deadline. */
     private CompletableFuture<Operated> repeat(String member, Operate request) {
         return send(member, request).thenCompose(response -> switch (response.status()) {
             case OK -> CompletableFuture.completedFuture(response);
@@ -134,7 +137,7 @@ record MemberRequests(Transport transport, int group, long cluster, Duration tim
         });
     }
 
-    /** {@return the response, which fails unless its status is OK} */
+    /** {@return the response} The future fails unless the status of the response is OK. */
     CompletableFuture<Operated> require(String member, Operate request) {
         return send(member, request).thenApply(response -> {
             if (response.status() != Status.OK) {
@@ -144,7 +147,7 @@ record MemberRequests(Transport transport, int group, long cluster, Duration tim
         });
     }
 
-    /** {@return the response, whatever its status} */
+    /** {@return the response, regardless of its status} */
     CompletableFuture<Operated> send(String member, Operate request) {
         return send(member, request, Operated.class);
     }

@@ -17,7 +17,7 @@ import java.util.List;
 
 /**
  * Tracks the sessions that are still open at the end of a restored history. They cannot be omitted from the history,
- * because commands of an unknown session are void. The restored log therefore closes them at its end, which also
+ * because commands of an unknown session have no effect. The restored log therefore closes them at its end, which also
  * notifies the state machine.
  */
 final class OpenSessions implements Past.Visitor {

@@ -23,15 +23,16 @@ import java.util.function.Consumer;
 import java.util.function.IntPredicate;
 
 /**
- * Operates running members from another process: reads their status, transfers leadership, and takes snapshots and
- * backups. Members with an {@link dev.multipaxos.spi.Authorizer} ask it for {@link
- * dev.multipaxos.spi.Authorizer.Action#OPERATE}. Members of versions before this class refuse its requests.
+ * An admin client for a running cluster. It reads the status of members, transfers leadership, and takes snapshots and
+ * backups. A member that has an {@link dev.multipaxos.spi.Authorizer} requires the permission {@link
+ * dev.multipaxos.spi.Authorizer.Action#OPERATE}. Members whose library version predates this class reject its requests.
  *
- * <p>A method that takes one address uses only that member. A method that takes a list finds all members through it,
- * picks a healthy one, and moves to another when that one fails. It fails at once if every connection is refused.
+ * <p>A method that takes one address uses only that member. A method that takes a list of addresses discovers all
+ * members through them, selects a healthy member, and fails over to another member if necessary. It fails immediately
+ * if every connection is refused.
  *
- * <p><b>Threads.</b> Any. Futures are completed by a thread of the transport, which must not be blocked. Methods that
- * block end with an {@link java.io.InterruptedIOException} when the thread is interrupted.
+ * <p><b>Threads.</b> Any thread may call the methods. Futures are completed on a transport thread, which must not be
+ * blocked. Blocking methods throw {@link java.io.InterruptedIOException} if the thread is interrupted.
  */
 public final class Operator implements AutoCloseable {
     private static final Duration TIMEOUT = Duration.ofSeconds(20);
@@ -45,11 +46,11 @@ public final class Operator implements AutoCloseable {
     }
 
     /**
-     * Starts.
+     * Starts an operator for group 1, with the default limits.
      *
-     * @param transport reaches the members, with TLS if they want it; it is started here, on a port of this machine
-     *     that lets nobody in, and closed by {@link #close}
-     * @return what asks members of group 1
+     * @param transport the transport that connects to the members, with TLS if they require it. This method starts it
+     *     on a loopback port that rejects all incoming connections, and {@link #close} closes it
+     * @return the operator
      * @throws IOException if the transport cannot be started
      */
     public static Operator start(Transport transport) throws IOException {
@@ -57,12 +58,12 @@ public final class Operator implements AutoCloseable {
     }
 
     /**
-     * Starts.
+     * Starts an operator for a group.
      *
-     * @param transport as above
-     * @param group the group whose members are asked
-     * @param limits says how large the members' frames are
-     * @return what asks them
+     * @param transport the transport, as for {@link #start(Transport)}
+     * @param group the group whose members receive the requests
+     * @param limits the limits that specify the members' maximum frame size
+     * @return the operator
      * @throws IOException if the transport cannot be started
      */
     public static Operator start(Transport transport, int group, Limits limits) throws IOException {
@@ -71,14 +72,15 @@ public final class Operator implements AutoCloseable {
     }
 
     /**
-     * Sets how long to wait without progress. Work that makes progress, such as a large copy, has no time limit.
+     * Sets how long to wait without progress. An operation that makes progress, such as a large copy, has no time
+     * limit.
      *
-     * @param response the wait for a response, and for the confirmation of a quorum; 20 seconds by default. The
-     *     transport's own limit for {@link Transport#ask} applies too
-     * @param snapshot the wait for a member that responds, but neither writes nor sends any bytes of a snapshot; one
+     * @param response the timeout for a response and for a quorum's confirmation; 20 seconds by default. The
+     *     transport's own limit for {@link Transport#ask} also applies
+     * @param snapshot the timeout for a member that responds but neither writes nor sends any bytes of a snapshot; one
      *     hour by default
      * @return an operator with these timeouts; it shares the transport with this one, so closing either closes both
-     * @throws IllegalArgumentException if a timeout is not positive, or longer than a year
+     * @throws IllegalArgumentException if a timeout is not positive or is longer than a year
      */
     public Operator withTimeouts(Duration response, Duration snapshot) {
         for (Duration timeout : List.of(response, snapshot)) {
@@ -90,24 +92,26 @@ public final class Operator implements AutoCloseable {
     }
 
     /**
-     * Finds all members and requests their status, in parallel.
+     * Discovers all members and requests their status in parallel.
      *
-     * @param members addresses of some members, {@code host:port}
-     * @param awaited selects by id the members that get the whole timeout to respond. The others get half a second
-     *     after the first healthy member has responded
-     * @return the members
+     * @param members the addresses of some members, as {@code host:port}
+     * @param awaited selects by id the members that get the full timeout to respond. The others get half a second after
+     *     the first healthy member has responded
+     * @return the members and their status
      * @throws IOException if the thread is interrupted
-     * @throws PaxosException.Unavailable if no node responds, with the reason for each address
-     * @throws PaxosException.InvalidConfiguration if an address is malformed, or two belong to different clusters
+     * @throws PaxosException.Unavailable if no node responds; the message gives the reason for each address
+     * @throws PaxosException.InvalidConfiguration if an address is malformed, or two addresses belong to different
+     *     clusters
      */
     public ClusterSurvey survey(List<String> members, IntPredicate awaited) throws IOException {
         return new ClusterProbe(requests, members).survey(awaited, true);
     }
 
     /**
-     * Finds all members without their status, which needs no permission. Fails as {@link #survey} does.
+     * Discovers all members without requesting their status. This requires no permission, and fails in the same cases
+     * as {@link #survey}.
      *
-     * @param members addresses of some members, {@code host:port}
+     * @param members the addresses of some members, as {@code host:port}
      * @return the members
      * @throws IOException if the thread is interrupted
      */
@@ -116,23 +120,23 @@ public final class Operator implements AutoCloseable {
     }
 
     /**
-     * Asks a member how it is.
+     * Requests the status of a member.
      *
-     * @param member its address, {@code host:port}
-     * @return its status; or {@link PaxosException.Unavailable}, if it does not answer or may not be asked, with the
-     *     reason
+     * @param member the member's address, as {@code host:port}
+     * @return the status. The future fails with {@link PaxosException.Unavailable} if the member does not respond or
+     *     denies the request
      */
     public CompletableFuture<NodeStatus> status(String member) {
         return requests.status(member);
     }
 
     /**
-     * Has a member lead, as {@link dev.multipaxos.PaxosNode#transferLeadership(int)} does.
+     * Transfers leadership, like {@link dev.multipaxos.PaxosNode#transferLeadership(int)}.
      *
-     * @param member the address of any member, {@code host:port}
-     * @param node who shall lead; 0: whoever knows the most of the log, but for the one that leads
-     * @return the id of the new leader; or {@link PaxosException.Unavailable}, if leadership was not handed over, with
-     *     the reason
+     * @param member the address of any member, as {@code host:port}
+     * @param node the id of the new leader, or 0 for the most up-to-date member other than the current leader
+     * @return the id of the new leader. The future fails with {@link PaxosException.Unavailable} if leadership was not
+     *     transferred
      */
     public CompletableFuture<Integer> transferLeadership(String member, int node) {
         return requests.require(member, new Operate(Task.HAND_OVER, node, 0))
@@ -140,14 +144,14 @@ public final class Operator implements AutoCloseable {
     }
 
     /**
-     * Has a member lead, through the first healthy member that responds to the request.
+     * Transfers leadership through the first healthy member that responds to the request.
      *
-     * @param members addresses of some members, {@code host:port}
-     * @param node the member that shall lead; 0 lets the cluster choose one other than the leader
+     * @param members the addresses of some members, as {@code host:port}
+     * @param node the id of the new leader, or 0 to let the cluster select a member other than the current leader
      * @return the id of the new leader
      * @throws IOException if the thread is interrupted
      * @throws PaxosException.NotExecuted if the cluster reports that leadership was not transferred
-     * @throws PaxosException.Unavailable if that member, or every member, does not respond
+     * @throws PaxosException.Unavailable if the target member does not respond, or no member does
      */
     public int transferLeadership(List<String> members, int node) throws IOException {
         ClusterProbe probe = new ClusterProbe(requests, members);
@@ -155,7 +159,7 @@ public final class Operator implements AutoCloseable {
         for (ClusterSurvey.Entry target : survey.members()) {
             if (target.id() == node && target.status() == null) {
                 throw new PaxosException.Unavailable(
-                        "member " + node + " at " + target.reachedAt() + " does not answer: " + target.failure());
+                        "member " + node + " at " + target.reachedAt() + " does not respond: " + target.failure());
             }
         }
         StringBuilder failures = new StringBuilder(ClusterProbe.failures(survey));
@@ -173,15 +177,16 @@ public final class Operator implements AutoCloseable {
                 failures.append("\n  ").append(e.getMessage());
             }
         }
-        throw new PaxosException.Unavailable("no member confirmed the transfer of leadership:" + failures);
+        throw new PaxosException.Unavailable("no member confirmed the leadership transfer:" + failures);
     }
 
     /**
-     * Has a member take a snapshot of all that it has executed now, as {@link dev.multipaxos.PaxosNode#snapshot} does.
-     * It may take as long as the state is large.
+     * Asks a member to take a snapshot of all slots that it has applied so far, like {@link
+     * dev.multipaxos.PaxosNode#snapshot}. The duration depends on the size of the state.
      *
-     * @param member its address, {@code host:port}
-     * @return the last slot that is in it, once it is durable; or {@link PaxosException.Unavailable}, with the reason
+     * @param member the member's address, as {@code host:port}
+     * @return the last slot in the snapshot, once the snapshot is durable. On failure, the future fails with {@link
+     *     PaxosException.Unavailable}
      */
     public CompletableFuture<Long> snapshot(String member) {
         return status(member)
@@ -190,31 +195,37 @@ public final class Operator implements AutoCloseable {
     }
 
     /**
-     * Has a member finish its key rotation, as {@link dev.multipaxos.PaxosNode#finishKeyRotation} does. The deadline is
-     * the snapshot timeout of {@link #withTimeouts}.
+     * Asks a member to finish its key rotation, like {@link dev.multipaxos.PaxosNode#finishKeyRotation}. The deadline
+     * is the snapshot timeout of {@link #withTimeouts}.
      *
-     * @param member its address, {@code host:port}
-     * @return the status of its storage afterwards; or {@link PaxosException.Unavailable}, with the reason
+     * @param member the member's address, as {@code host:port}
+     * @return the encryption status of the member's storage after the rotation. On failure, the future fails with
+     *     {@link PaxosException.Unavailable}
      */
     public CompletableFuture<EncryptionStatus> finishKeyRotation(String member) {
         return requests.finishKeyRotation(member);
     }
 
     /**
-     * Copies the whole state from one member, after a quorum has confirmed that the member has every command that was
-     * acknowledged before this call. Commands go on meanwhile. {@link Restoration} makes a new cluster of it.
+     * Copies the complete state from one member. First, a quorum confirms that the member has every command that was
+     * acknowledged before this call. The cluster keeps serving commands during the copy. {@link Restoration} creates a
+     * new cluster from the backup.
      *
-     * @param member the address of a member, {@code host:port}; {@link #follower} finds one that does not lead
-     * @param out where to; stays open
-     * @return the last slot that is in it
-     * @throws IOException if it cannot be written, or the copy broke off; then what was written is of no use
-     * @throws PaxosException.Unavailable if the member does not answer or refuses, or no quorum confirms it
+     * @param member the address of a member, as {@code host:port}; {@link #follower} finds a member that is not the
+     *     leader
+     * @param out the destination, which is not closed
+     * @return the last slot in the backup
+     * @throws IOException if the stream cannot be written or the copy is aborted; the bytes already written are then
+     *     unusable
+     * @throws PaxosException.Unavailable if the member does not respond or rejects the request, or if no quorum
+     *     confirms that the member is up to date
      */
     public long backUp(String member, OutputStream out) throws IOException {
         long begunMillis = System.currentTimeMillis();
         long deadline = System.nanoTime() + requests.timeout().toNanos();
         while (true) {
-            Waits.await(requests.status(member)); // fails at once if the member is gone or refuses
+            // This fails immediately if the member is down or rejects the request.
+            Waits.await(requests.status(member));
             long slot;
             try {
                 slot = Waits.await(requests.readIndex(member));
@@ -235,19 +246,21 @@ public final class Operator implements AutoCloseable {
     }
 
     /**
-     * Writes a backup that holds every command acknowledged before this call, unless the options allow a stale one. The
-     * file appears when it is complete and durable, and only its owner can read it.
+     * Writes a backup file. The backup contains every command acknowledged before this call, unless the options allow a
+     * stale backup. The file appears only when it is complete and durable, and only its owner can read it.
      *
-     * @param members addresses of some members, {@code host:port}
+     * @param members the addresses of some members, as {@code host:port}
      * @param file a file that does not exist yet
-     * @param options encryption, and whether a stale backup is acceptable
-     * @return what was written
+     * @param options the encryption keys, and whether a stale backup is acceptable
+     * @return a description of the backup
      * @throws IOException if the file exists or cannot be written, or a key is not available
-     * @throws PaxosException.Unavailable if no quorum confirms any member, or the copy fails from every member
+     * @throws PaxosException.Unavailable if no quorum confirms that any member is up to date, or the copy fails from
+     *     every member
      */
     public BackupResult backUp(List<String> members, Path file, BackupOptions options) throws IOException {
         requireAbsent(file);
-        String unique = Long.toHexString(ThreadLocalRandom.current().nextLong()); // two backups may share a target
+        // Two backups may have the same target.
+        String unique = Long.toHexString(ThreadLocalRandom.current().nextLong());
         Path unfinished = file.resolveSibling(file.getFileName() + "." + unique + ".new");
         try {
             BackupTask.Taken taken = new BackupTask(new ClusterProbe(requests, members), options).toFile(unfinished);
@@ -261,18 +274,20 @@ public final class Operator implements AutoCloseable {
 
     private static void requireAbsent(Path file) throws IOException {
         if (Files.exists(file)) {
-            throw new FileAlreadyExistsException(file + " is there already: name another file, or remove it");
+            throw new FileAlreadyExistsException(file + " already exists: specify another file, or remove it");
         }
     }
 
     /**
-     * As {@link #backUp(List, Path, BackupOptions)}, to a stream. After the first byte there is no failover.
+     * Writes a backup to a stream, like {@link #backUp(List, Path, BackupOptions)}. There is no failover after the
+     * first byte has been written.
      *
-     * @param members addresses of some members, {@code host:port}
-     * @param out where to; stays open
-     * @param options encryption, and whether a stale backup is acceptable
-     * @return what was written
-     * @throws IOException if it cannot be written, or the copy broke off; then what was written is of no use
+     * @param members the addresses of some members, as {@code host:port}
+     * @param out the destination, which is not closed
+     * @param options the encryption keys, and whether a stale backup is acceptable
+     * @return a description of the backup
+     * @throws IOException if the stream cannot be written or the copy is aborted; the bytes already written are then
+     *     unusable
      */
     public BackupResult backUp(List<String> members, OutputStream out, BackupOptions options) throws IOException {
         return new BackupTask(new ClusterProbe(requests, members), options)
@@ -281,15 +296,15 @@ public final class Operator implements AutoCloseable {
     }
 
     /**
-     * As {@link #follow(Path, List, Duration, BackupOptions, FollowListener)} with the default options, but continues
-     * an existing directory even if no member responds at the start.
+     * Runs a continuous backup with the default options until the thread is interrupted. Unlike {@link #follow(Path,
+     * List, Duration, BackupOptions, FollowListener)}, this method resumes an existing directory even if no member
+     * responds at the start.
      *
-     * @param directory the directory, made if need be
-     * @param members addresses of some members, {@code host:port}
-     * @param backupEvery how often the whole state is copied anew
-     * @param news is told what happens, for people; by any thread
-     * @throws IOException if the directory cannot be written, belongs to another cluster, or is in use; else this
-     *     returns when the thread is interrupted
+     * @param directory the backup directory, which is created if necessary
+     * @param members the addresses of some members, as {@code host:port}
+     * @param backupEvery the interval between full backups
+     * @param news receives human-readable event messages, on any thread
+     * @throws IOException if the directory cannot be written, belongs to another cluster, or is in use
      */
     public void follow(Path directory, List<String> members, Duration backupEvery, Consumer<String> news)
             throws IOException {
@@ -298,17 +313,17 @@ public final class Operator implements AutoCloseable {
     }
 
     /**
-     * Keeps a directory from which {@link Restoration} can restore any slot and time: periodic backups, and the log
-     * between them as it grows. An existing directory is continued. Files older than a backup that is still wanted can
-     * be deleted. Once running, this outlasts every outage of the cluster, and reports it as a stall.
+     * Runs a continuous backup until the thread is interrupted. The directory receives periodic full backups and the
+     * log between them, so that {@link Restoration} can restore to any slot or time. An existing directory is resumed.
+     * Files older than the oldest backup that you need can be deleted. Once started, the backup survives any outage of
+     * the cluster and reports it as a stall.
      *
-     * @param directory the directory; if it does not exist, it is created for its owner only
-     * @param members addresses of some members, {@code host:port}
-     * @param backupEvery how often the whole state is copied anew
-     * @param options encryption, and whether stale backups are acceptable
+     * @param directory the backup directory; if it does not exist, it is created with access for its owner only
+     * @param members the addresses of some members, as {@code host:port}
+     * @param backupEvery the interval between full backups
+     * @param options the encryption keys, and whether stale backups are acceptable
      * @param listener receives events and the lag
-     * @throws IOException if the directory cannot be written, belongs to another cluster, or is in use; else this
-     *     returns when the thread is interrupted
+     * @throws IOException if the directory cannot be written, belongs to another cluster, or is in use
      * @throws PaxosException.Unavailable if no member responds at the start, or the first backup fails
      */
     public void follow(
@@ -318,23 +333,23 @@ public final class Operator implements AutoCloseable {
     }
 
     /**
-     * Finds the healthiest member that has a state machine, and prefers a follower to the leader.
+     * Finds the healthiest member that has a state machine, preferring a follower to the leader.
      *
-     * @param members addresses of some members, {@code host:port}
-     * @return its address
-     * @throws PaxosException.Unavailable if none answers, with all reasons
+     * @param members the addresses of some members, as {@code host:port}
+     * @return the address of that member
+     * @throws PaxosException.Unavailable if no such member responds; the message gives the reason for each member
      */
     public String follower(List<String> members) throws IOException {
         return new ClusterProbe(requests, members).sources(id -> true).get(0).reachedAt();
     }
 
-    /** Closes the transport; open requests fail. */
+    /** Closes the transport. Pending requests fail. */
     @Override
     public void close() {
         requests.transport().close();
     }
 
-    /** Lets nobody in. */
+    /** Rejects all incoming connections. */
     private static final class Nobody implements Transport.Receiver {
         @Override
         public Bytes hello(int node) {
@@ -343,7 +358,7 @@ public final class Operator implements AutoCloseable {
 
         @Override
         public Transport.Verdict onHello(int dialled, String remote, Bytes theirs) {
-            return Transport.Verdict.refused("this is an operator, who takes no connections");
+            return Transport.Verdict.refused("this is an operator client, which does not accept connections");
         }
 
         @Override

@@ -10,44 +10,53 @@ import java.io.InputStream;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** What a cluster had chosen up to some slot: a snapshot, and the log behind it. */
+/**
+ * The source of a restore: the history that a cluster had chosen up to some slot, as a snapshot and the log after it.
+ */
 interface Past extends Closeable {
 
-    /** Takes what is chosen, slot by slot. */
+    /** Receives the chosen slots in order. */
     interface Visitor {
-        /** {@return whether it wants the next slot, too} */
+        /** {@return whether to continue with the next slot} */
         boolean chosen(Record.Chosen slot) throws IOException;
     }
 
-    /** {@return what the cluster was founded with} */
+    /** {@return the cluster's bootstrap configuration} */
     FoundingRecord founding();
 
-    /** {@return the member whose copy it is} */
+    /** {@return the id of the member that the data comes from} */
     int node();
 
-    /** {@return whether choices are among it that only this member's votes speak for} */
+    /** {@return whether some slots may count as chosen only because this member voted for them} */
     boolean isRescued();
 
     /** {@return the last slot of the snapshot; 0 if there is none, and the log begins with the first slot} */
     long snapshotSlot();
 
-    /** {@return the log time behind the snapshot} */
+    /** {@return the log time after the last slot of the snapshot} */
     long snapshotTimeMillis();
 
-    /** {@return what is in the snapshot, from its begin, for the caller to close; null if there is none} */
+    /**
+     * {@return the snapshot's content from its start, or null if there is no snapshot} The caller closes the stream.
+     */
     @Nullable
     InputStream snapshot() throws IOException;
 
-    /** Shows the slots behind the snapshot, as far as they are there without a gap. May be called again. */
+    /**
+     * Passes the slots after the snapshot to the visitor, up to the first gap. This method may be called repeatedly.
+     */
     void log(Visitor visitor) throws IOException;
 
-    /** {@return which slots should be there and are not, for people, after the log was shown to its end; else empty} */
+    /**
+     * {@return a human-readable description of the missing slots, or an empty string} The result is valid after {@link
+     * #log} has reached the end of the log.
+     */
     String missing();
 
-    /** {@return other things that the operator should know, after the log was shown} */
+    /** {@return other warnings for the operator} The result is valid after a call to {@link #log}. */
     List<String> warnings();
 
-    /** {@return a time before which all acknowledged commands are here, unless slots are {@link #missing}} */
+    /** {@return a time before which all acknowledged commands are included, unless slots are {@link #missing}} */
     default long completeMillis() {
         return 0;
     }
@@ -57,7 +66,7 @@ interface Past extends Closeable {
         return FoundingRecordCodec.clusterId(FoundingRecordCodec.encode(founding()));
     }
 
-    /** {@return a stream that lets something else go when it is closed} */
+    /** {@return a stream whose {@code close} method closes the given resource} */
     static InputStream closing(InputStream in, Closeable what) {
         return new FilterInputStream(in) {
             @Override

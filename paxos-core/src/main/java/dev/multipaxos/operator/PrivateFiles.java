@@ -46,7 +46,9 @@ final class PrivateFiles {
         syncParent(to);
     }
 
-    /** Makes the name of a file durable. Other systems than POSIX ones cannot open a directory. */
+    /**
+     * Makes the directory entry of a file durable. This is skipped on non-POSIX systems, which cannot open a directory.
+     */
     static void syncParent(Path file) throws IOException {
         if (isPosix(file) && Files.isReadable(parent(file))) {
             try (FileChannel directory = FileChannel.open(parent(file), StandardOpenOption.READ)) {

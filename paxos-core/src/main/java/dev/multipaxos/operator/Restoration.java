@@ -32,19 +32,19 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Founds a new cluster with the past of another one: from a backup, or from what one member has left when a majority is
- * lost for good. The new cluster has an id of its own, so that no member of the old one ever gets into it; its members
- * may be others, at other places.
+ * Bootstraps a new cluster from the history of another cluster. The source is a backup, or the storage of a surviving
+ * member after a majority has been lost permanently. The new cluster gets a new id, so no member of the old cluster can
+ * ever join it. It may have different members and addresses.
  *
- * <p>Each founding member needs a storage of its own, made from the same past by the same settings. Then all are
- * started as the members of any cluster are: {@code member(id, membership)} with these members and this {@code
- * Limits.alpha}.
+ * <p>Restore a separate storage for each initial member, from the same source and with the same settings. Then start
+ * the members as usual, with {@code member(id, membership)} and the same membership and {@code Limits.alpha} as in the
+ * restore.
  *
  * <p>Not thread-safe.
  */
 public final class Restoration implements AutoCloseable {
     private static final int BUFFER_BYTES = 256 << 10;
-    /** So much of the log is written between two forces. */
+    /** The amount of log that is written between two fsyncs. */
     private static final int SYNC_BYTES = 4 << 20;
 
     private static final long UNLIMITED = Long.MAX_VALUE;
@@ -85,7 +85,8 @@ public final class Restoration implements AutoCloseable {
         private final long upToMillis;
         private long slot;
         private long timeMillis;
-        private boolean isReached; // whether the requested slot or time ended the search, not the end of the log
+        // This is true if the search ended at the requested slot or time, not at the end of the log.
+        private boolean isReached;
 
         End(Past past, long upToSlot, long upToMillis) {
             this.upToSlot = upToSlot;
@@ -107,7 +108,10 @@ public final class Restoration implements AutoCloseable {
         }
     }
 
-    /** Shows exactly the slots that were found at the start, although a directory in use grows and shrinks. */
+    /**
+     * Visits exactly the slots that were found when the source was opened, even though a directory in use grows and
+     * shrinks.
+     */
     private void visit(Past.Visitor visitor) throws IOException {
         long[] shown = {past.snapshotSlot()};
         if (shown[0] < last) {
@@ -122,75 +126,76 @@ public final class Restoration implements AutoCloseable {
     }
 
     /**
-     * Opens a backup, and reads it completely to check it. In a directory, a damaged backup is skipped in favour of an
-     * older one and the log.
+     * Opens a backup to restore all of it. The backup is read completely to verify it. In a directory, a corrupt backup
+     * is skipped in favor of an older backup and the log.
      *
-     * @param backup the file that {@link Operator#backUp} wrote, or the directory that {@link Operator#follow} keeps:
-     *     then all that is in it
-     * @return what restores it
-     * @throws IOException if it cannot be read, is damaged, or is no backup
+     * @param backup a file written by {@link Operator#backUp}, or a directory maintained by {@link Operator#follow}
+     * @return the restoration
+     * @throws IOException if the backup cannot be read or is corrupt, or the path is not a backup
      */
     public static Restoration ofBackup(Path backup) throws IOException {
         return open(backup, UNLIMITED, UNLIMITED, null);
     }
 
     /**
-     * Opens a backup, to restore it up to a slot.
+     * Opens a backup to restore it up to a slot.
      *
-     * @param backup as above
-     * @param slot the last slot that is restored
-     * @return what restores it
-     * @throws IOException as above, or if it does not hold this slot
+     * @param backup the file or directory, as for {@link #ofBackup(Path)}
+     * @param slot the last slot to restore
+     * @return the restoration
+     * @throws IOException if the backup cannot be read, is corrupt, or does not contain this slot
      */
     public static Restoration ofBackup(Path backup, long slot) throws IOException {
         return open(backup, slot, UNLIMITED, null);
     }
 
     /**
-     * Opens a backup, to restore it as it was at a time. If the backup ends earlier, there is a {@link #shortfall}.
+     * Opens a backup to restore it to a point in time. If the backup ends earlier, {@link #shortfall} reports that.
      *
-     * @param backup as above
-     * @param time the time, on the clocks of the members: commands that a leader took later are left out
-     * @return what restores it
-     * @throws IOException as above
+     * @param backup the file or directory, as for {@link #ofBackup(Path)}
+     * @param time the point in time, according to the members' clocks; commands that a leader received later are
+     *     omitted
+     * @return the restoration
+     * @throws IOException if the backup cannot be read or is corrupt
      */
     public static Restoration ofBackup(Path backup, Instant time) throws IOException {
         return open(backup, UNLIMITED, time.toEpochMilli(), null);
     }
 
     /**
-     * As {@link #ofBackup(Path)}, for a backup that may be encrypted.
+     * Opens a backup that may be encrypted, like {@link #ofBackup(Path)}.
      *
-     * @param backup as above
-     * @param keys the keys
-     * @return what restores it
-     * @throws IOException as above, or if a key is missing or wrong
+     * @param backup the backup file or directory
+     * @param keys the decryption keys
+     * @return the restoration
+     * @throws IOException if the backup cannot be read or is corrupt, or a key is missing or wrong
      */
     public static Restoration ofEncryptedBackup(Path backup, BackupKeys keys) throws IOException {
         return open(backup, UNLIMITED, UNLIMITED, keys);
     }
 
     /**
-     * As {@link #ofBackup(Path, long)}, for a backup that may be encrypted.
+     * Opens a backup that may be encrypted, like {@link #ofBackup(Path, long)}.
      *
-     * @param backup as above
-     * @param keys the keys
-     * @param slot the last slot that is restored
-     * @return what restores it
-     * @throws IOException as above, or if a key is missing or wrong
+     * @param backup the backup file or directory
+     * @param keys the decryption keys
+     * @param slot the last slot to restore
+     * @return the restoration
+     * @throws IOException if the backup cannot be read, is corrupt or does not contain this slot, or a key is missing
+     *     or wrong
      */
     public static Restoration ofEncryptedBackup(Path backup, BackupKeys keys, long slot) throws IOException {
         return open(backup, slot, UNLIMITED, keys);
     }
 
     /**
-     * As {@link #ofBackup(Path, Instant)}, for a backup that may be encrypted.
+     * Opens a backup that may be encrypted, like {@link #ofBackup(Path, Instant)}.
      *
-     * @param backup as above
-     * @param keys the keys
-     * @param time commands that a leader took later are left out
-     * @return what restores it
-     * @throws IOException as above, or if a key is missing or wrong
+     * @param backup the backup file or directory
+     * @param keys the decryption keys
+     * @param time the point in time; commands that a leader received later are omitted
+     * @return the restoration
+     * @throws IOException if the backup cannot be read or is corrupt, or a key is missing or wrong
      */
     public static Restoration ofEncryptedBackup(Path backup, BackupKeys keys, Instant time) throws IOException {
         return open(backup, UNLIMITED, time.toEpochMilli(), keys);
@@ -206,12 +211,14 @@ public final class Restoration implements AutoCloseable {
     }
 
     /**
-     * Opens the storage of a member whose cluster has lost a majority for good. What this member has voted for is taken
-     * for chosen, though nobody can know it; what only the lost members had is lost.
+     * Opens the storage of a surviving member of a cluster that has permanently lost a majority. The values that this
+     * member voted for are treated as chosen, although that cannot be verified. Data that only the lost members had is
+     * lost.
      *
-     * @param survivor the storage, which no node may use meanwhile; opened as a start of the node opens it
-     * @return what makes a new cluster of it
-     * @throws IOException if it cannot be read, or lacks what is needed
+     * @param survivor the storage, which no node may use at the same time; it is opened in the same way as at node
+     *     startup
+     * @return the restoration
+     * @throws IOException if the storage cannot be read or lacks required data
      */
     public static Restoration ofSurvivor(DurableStorage survivor) throws IOException {
         return new Restoration(new StoragePast(survivor), UNLIMITED, UNLIMITED);
@@ -235,14 +242,17 @@ public final class Restoration implements AutoCloseable {
     }
 
     /**
-     * {@return why less than was requested can be restored, for people; empty if nothing is missing} {@link #restore}
-     * then fails, unless {@link #allowIncomplete} was called.
+     * {@return a human-readable reason why the restore would be incomplete, or an empty string} If there is such a
+     * reason, {@link #restore} fails unless {@link #allowIncomplete} was called.
      */
     public String shortfall() {
         return shortfall;
     }
 
-    /** {@return what does not prevent the restore, for people: a stale backup, or a damaged file that was not needed} */
+    /**
+     * {@return human-readable warnings that do not prevent the restore} Examples are a stale backup, or a corrupt file
+     * that was not needed.
+     */
     public List<String> warnings() {
         return warnings;
     }
@@ -275,14 +285,15 @@ public final class Restoration implements AutoCloseable {
         return membership.membership();
     }
 
-    /** {@return the id of the cluster whose past it is} */
+    /** {@return the id of the old cluster} */
     public long cluster() {
         return past.cluster();
     }
 
     /**
-     * Ends the sessions of clients and nodes behind the last slot, as a time-out does. For a copy that nobody who knew
-     * the original will talk to: the new cluster does not remember what it has answered them.
+     * Ends all sessions of clients and nodes after the last restored slot, as if they had timed out. The new cluster
+     * then does not remember its responses to those sessions. Use this for a copy that no client of the original
+     * cluster will connect to.
      *
      * @return this
      */
@@ -292,9 +303,9 @@ public final class Restoration implements AutoCloseable {
     }
 
     /**
-     * Changes {@link Limits#alpha}, which a cluster cannot change later; that of the old cluster unless called.
+     * Sets {@link Limits#alpha}, which a cluster cannot change later. The default is the value of the old cluster.
      *
-     * @param slots the new one; the members must be started with the same
+     * @param slots the new value; the members must be started with the same value
      * @return this
      */
     public Restoration withAlpha(int slots) {
@@ -303,27 +314,29 @@ public final class Restoration implements AutoCloseable {
     }
 
     /**
-     * Makes the storage of one founding member.
+     * Restores the storage of one initial member of the new cluster.
      *
-     * @param node the member
-     * @param membership all founding members, the same for each of them; {@link #oldMembership} has the zones and
-     *     quorums of the old cluster
-     * @param founding names the new cluster: the same for each member, and never used for another restoration
-     * @param storage an empty storage; closed when this returns
-     * @throws IOException if there is a {@link #shortfall}, or the storage is not empty; or if something cannot be read
-     *     or written: then the storage has to be emptied, as no node starts with it
-     * @throws PaxosException.InvalidConfiguration if the members or alpha make no sense, or the node is none of them
+     * @param node the member's node id
+     * @param membership all initial members, which must be the same for each of them; {@link #oldMembership} returns
+     *     the zones and quorums of the old cluster
+     * @param founding the name of the new cluster, which must be the same for each member and must never be used for
+     *     another restoration
+     * @param storage an empty storage, which is closed when this method returns
+     * @throws IOException if there is a {@link #shortfall}, the storage is not empty, or a read or write fails. After a
+     *     failed read or write, no node can start from the storage and it must be emptied
+     * @throws PaxosException.InvalidConfiguration if the membership or alpha is invalid, or the node is not a member
      */
     public void restore(int node, Membership membership, String founding, DurableStorage storage) throws IOException {
         if (!shortfall.isEmpty() && !allowsIncomplete) {
-            throw new IOException("nothing was restored: " + shortfall + ". Use another copy if there is one, or accept"
-                    + " the state up to slot " + last + ", of " + lastTime + " (--allow-incomplete)");
+            throw new IOException("nothing was restored: " + shortfall
+                    + ". Use another copy if there is one, or accept the state up to slot " + last + " at " + lastTime
+                    + " (--allow-incomplete)");
         }
         List<Value> ends = keepsSessions ? List.of() : sessions().ends();
         FoundingRecord record = record(node, membership, founding, last + ends.size());
         Bytes stored = storage.foundingRecord();
         if (stored == null || stored.length() > 0) {
-            throw new IOException(storage + (stored == null ? " cannot tell whether it is empty" : " is not empty")
+            throw new IOException(storage + (stored == null ? " cannot report whether it is empty" : " is not empty")
                     + ": restore into an empty directory");
         }
         try (storage) {
@@ -332,7 +345,7 @@ public final class Restoration implements AutoCloseable {
             write(record, ends, storage);
         } catch (IOException e) {
             throw new IOException(
-                    e.getMessage() + ". Nothing starts with what was restored so far: empty " + storage, e);
+                    e.getMessage() + ". A node cannot start from the partially restored data: empty " + storage, e);
         }
     }
 
@@ -362,7 +375,7 @@ public final class Restoration implements AutoCloseable {
             records.append(new Record.ChosenUpTo(end), Ballot.ZERO);
         }
         storage.sync();
-        // A state machine with a store of its own looks for a snapshot only where the log does not reach back.
+        // A state machine with its own store looks for a snapshot only if the log does not reach back far enough.
         storage.trim(record.group(), past.snapshotSlot(), 0, Long.MAX_VALUE);
     }
 
@@ -387,9 +400,9 @@ public final class Restoration implements AutoCloseable {
         return Founding.withAddresses(record, Address::plain);
     }
 
-    /** {@return a name as a number; nobody chooses two names that have the same one by accident} */
+    /** {@return a 64-bit hash of a name} An accidental collision is very unlikely. */
     private static long id(String name) {
-        long id = 0xcbf29ce484222325L; // FNV-1a
+        long id = 0xcbf29ce484222325L; // This is FNV-1a.
         for (byte each : Bytes.utf8(name).toArray()) {
             id = (id ^ (each & 0xff)) * 0x100000001b3L;
         }
@@ -400,7 +413,7 @@ public final class Restoration implements AutoCloseable {
         return new BufferedInputStream(Objects.requireNonNull(past.snapshot()), BUFFER_BYTES);
     }
 
-    /** What comes before the sessions speaks of the old cluster. */
+    /** Copies the snapshot. The parts before the sessions describe the old cluster, so they are replaced. */
     private void copySnapshot(FoundingRecord record, DurableStorage storage) throws IOException {
         try (InputStream in = snapshot();
                 SnapshotStore.Writer writer = storage.snapshots().create(record.group(), past.snapshotSlot())) {
@@ -435,7 +448,10 @@ public final class Restoration implements AutoCloseable {
         writer.write(bytes.array(), bytes.offset(), bytes.length());
     }
 
-    /** Who the members were in the old cluster has no effect in the new one. */
+    /**
+     * Copies the log. Membership changes of the old cluster become no-ops, because they must not affect the new
+     * cluster.
+     */
     private void copyLog(RecordAppender records) throws IOException {
         long[] unsynced = {0};
         visit(next -> {
@@ -450,7 +466,7 @@ public final class Restoration implements AutoCloseable {
         });
     }
 
-    /** Lets the backup or the survivor go. */
+    /** Closes the backup or the surviving member's storage. */
     @Override
     public void close() throws IOException {
         past.close();

@@ -11,12 +11,12 @@ import dev.multipaxos.wire.FoundingRecord;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Follows the membership of the old cluster through the restored slots. */
+/** Tracks the membership of the old cluster through the restored slots. */
 final class RestoredMembership implements Past.Visitor {
     private final FoundingRecord founding;
     private Register register;
 
-    /** Begins with the register of a snapshot; null stands for the founders. */
+    /** Starts from the membership state of a snapshot, or from the initial members if that state is null. */
     RestoredMembership(FoundingRecord founding, @Nullable Register snapshot) {
         this.founding = founding;
         this.register = snapshot != null
@@ -41,7 +41,7 @@ final class RestoredMembership implements Past.Visitor {
                 .map(voter -> new Member(voter.node(), "", voter.zone()))
                 .toList();
         Quorums quorums = configuration.quorums();
-        // An application that names the sizes of a majority founds with another record than one that names none.
+        // Explicit majority quorums produce a different bootstrap configuration than unspecified quorums do.
         boolean wasNamed = register.version() == 0 && founding.quorumSystem().equals("flexible");
         return wasNamed || !quorums.equals(Quorums.majority(quorums.voters()))
                 ? Membership.of(members).withQuorums(quorums.phase1(), quorums.phase2())

@@ -16,12 +16,15 @@ import java.io.OutputStream;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
-/** Has one member take a snapshot, and copies it part by part. A failed request is retried until the timeout. */
+/**
+ * Asks one member to take a snapshot, and copies the snapshot part by part. A failed request is retried until the
+ * timeout.
+ */
 final class SnapshotCopy {
     private static final int PART_BYTES = 2 << 20;
     private static final long PAUSE_MILLIS = 20;
 
-    /** The bytes written so far are useless, and another attempt may succeed. */
+    /** Thrown when a copy is aborted. The bytes written so far are unusable, but another attempt may succeed. */
     static final class BrokenOff extends IOException {
         private static final long serialVersionUID = 1;
 
@@ -31,11 +34,11 @@ final class SnapshotCopy {
     }
 
     /**
-     * What to copy.
+     * Identifies the state to copy.
      *
      * @param member the member's address
-     * @param slot a slot that the member has executed, and that the snapshot must reach
-     * @param begunMillis when the backup began
+     * @param slot a slot that the member has executed and that the snapshot must include
+     * @param begunMillis the time at which the backup began
      * @param isStale false if a quorum has confirmed the slot after that time
      */
     record Source(String member, long slot, long begunMillis, boolean isStale) {}
@@ -58,7 +61,7 @@ final class SnapshotCopy {
         return hasWritten;
     }
 
-    /** {@return the header of the backup, without its encryption} */
+    /** Writes the backup. {@return the header of the backup, without the encryption parameters} */
     BackupHeader write(OutputStream out, BackupCipher.@Nullable Key key) throws IOException {
         Operated id = Waits.await(requests.snapshot(member, source.slot()));
         Bytes first = part(id, 0);

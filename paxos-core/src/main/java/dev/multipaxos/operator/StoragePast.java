@@ -22,11 +22,12 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The past that the storage of a member holds which is the best that is left. What it has voted for counts as chosen,
- * up to the first slot without a vote: a majority may have voted for the same, and told a client.
+ * A restore source that reads the storage of the best surviving member. The values that the member voted for count as
+ * chosen, up to the first slot without a vote. A majority may have voted for the same values, and a client may have
+ * received an acknowledgment.
  */
 final class StoragePast implements Past {
-    /** So much of the log is read at once. */
+    /** The amount of log that is read in one call. */
     private static final int READ_BYTES = 4 << 20;
 
     private final DurableStorage storage;
@@ -40,15 +41,15 @@ final class StoragePast implements Past {
     private final String refusal;
 
     /**
-     * Opens a storage as a start of the member would, so nobody else may use it.
+     * Opens a storage in the same way as node startup does, so the storage must not be in use.
      *
-     * @throws IOException if it cannot be read, or lacks what is needed
+     * @throws IOException if the storage cannot be read or lacks required data
      */
     StoragePast(DurableStorage storage) throws IOException {
         this.storage = storage;
         Bytes stored = storage.foundingRecord();
         if (stored == null || stored.length() == 0) {
-            throw new IOException(storage + " holds nothing");
+            throw new IOException(storage + " is empty");
         }
         try {
             this.founding = FoundingRecordCodec.decode(stored);
@@ -56,7 +57,8 @@ final class StoragePast implements Past {
             throw new IOException(storage + ": " + e.getMessage(), e);
         }
         if (founding.group() == FoundingRecord.CATALOG) {
-            throw new IOException(storage + " belongs to a PaxosHost: only that of a PaxosNode can be recovered");
+            throw new IOException(
+                    storage + " belongs to a PaxosHost: only the storage of a PaxosNode can be recovered");
         }
         this.node = storage.node();
         this.group = founding.group();
@@ -68,9 +70,9 @@ final class StoragePast implements Past {
             long needed = Math.max(storage.trimmedUpTo(group), votes.installed);
             this.snapshot = newest(storage.snapshots(), needed, votes);
             if (snapshotSlot() < needed) {
-                throw new IOException(
-                        storage + " holds the log from slot " + (needed + 1)
-                                + " on and no snapshot of what was before: that is in the state machine's own store, or lost. Take another member, or a backup");
+                throw new IOException(storage + " contains the log from slot " + (needed + 1)
+                        + " but no snapshot of the earlier slots. That state is either in the state machine's"
+                        + " own store or lost. Use another member or a backup");
             }
             this.snapshotTimeMillis = snapshot == null ? 0 : timeOf(snapshot);
             this.last = votes.lastFrom(snapshotSlot());
@@ -82,8 +84,8 @@ final class StoragePast implements Past {
     }
 
     /**
-     * One on trial counts if the log does not lead there: it came from a member that was further, and what this one has
-     * voted for before may have come to nothing.
+     * Returns the snapshot to restore from. An unverified snapshot is used if the log does not reach its slot. Such a
+     * snapshot came from a member that was further ahead, and this member's earlier votes may not have been chosen.
      */
     private SnapshotStore.@Nullable Id newest(SnapshotStore snapshots, long needed, Votes votes) throws IOException {
         SnapshotStore.Id counts = snapshots.latest(group);
@@ -98,15 +100,17 @@ final class StoragePast implements Past {
         String why = Requirement.decode(storage.required()).refusal();
         return why.isEmpty()
                 ? ""
-                : storage + " was refused while its cluster ran, and another member or a backup may be better: " + why;
+                : storage + " was refused while its cluster was running, so another member or a backup may be a"
+                        + " better source: " + why;
     }
 
-    /** What the journal speaks of. */
+    /** Collects the slots that the journal has records for. */
     private final class Votes implements DurableStorage.RecordVisitor {
         private SlotRanges slots = SlotRanges.EMPTY;
         private SlotRanges lost = SlotRanges.EMPTY;
         private long chosenUpTo;
-        private long installed; // a snapshot stood for the slots up to here, and hid what was chosen there
+        // An installed snapshot replaced the slots up to here, so their chosen values are unknown.
+        private long installed;
 
         @Override
         public void record(int of, int kind, long slotFrom, long slotTo, Bytes body) throws WireException {
@@ -126,7 +130,8 @@ final class StoragePast implements Past {
         @Override
         public void damaged(int of, long slotFrom, long slotTo, long promisedRound, int promisedNode) {
             if (of == group && slotTo > 0) {
-                lost = lost.with(Math.max(1, slotFrom), slotTo); // the last vote there may be among it
+                // The lost records may include the last vote in these slots.
+                lost = lost.with(Math.max(1, slotFrom), slotTo);
             }
         }
 
@@ -149,7 +154,9 @@ final class StoragePast implements Past {
         SnapshotStore.Reader reader = storage.snapshots().open(id);
         if (reader == null) {
             throw new StorageException(
-                    StorageException.Code.MISSING_FILE, "the snapshot of slot " + id.slot() + " is gone", null);
+                    StorageException.Code.MISSING_FILE,
+                    "the snapshot of slot " + id.slot() + " no longer exists",
+                    null);
         }
         try {
             SnapshotStore.verify(reader);
@@ -206,7 +213,7 @@ final class StoragePast implements Past {
     public void log(Visitor visitor) throws IOException {
         long next = snapshotSlot() + 1;
         while (next <= last) {
-            Map<Long, Value> values = new HashMap<>(); // the last record of each slot counts
+            Map<Long, Value> values = new HashMap<>(); // The last record of each slot wins.
             long readTo =
                     Math.min(last, storage.read(group, next, last, READ_BYTES, new DurableStorage.RecordVisitor() {
                         @Override
@@ -224,12 +231,12 @@ final class StoragePast implements Past {
                         public void damaged(int of, long slotFrom, long slotTo, long promisedRound, int promisedNode) {}
                     }));
             if (readTo < next) {
-                throw new IOException(storage + " has lost slot " + next + " meanwhile");
+                throw new IOException(storage + " lost slot " + next + " during the restore");
             }
             for (; next <= readTo; next++) {
                 Value value = values.get(next);
                 if (value == null) {
-                    throw new IOException(storage + " has lost slot " + next + " meanwhile");
+                    throw new IOException(storage + " lost slot " + next + " during the restore");
                 } else if (!visitor.chosen(new Record.Chosen(next, value))) {
                     return;
                 }

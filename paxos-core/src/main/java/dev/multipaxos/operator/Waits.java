@@ -11,12 +11,14 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** Blocking waits. An interrupt ends each with an {@link InterruptedIOException} and leaves the flag set. */
+/**
+ * Blocking waits. On an interrupt, each method throws {@link InterruptedIOException} and leaves the interrupt flag set.
+ */
 final class Waits {
 
     private Waits() {}
 
-    /** {@return the result; a {@link PaxosException} is rethrown as it is} */
+    /** {@return the result of the future} A {@link PaxosException} is rethrown unchanged. */
     static <T> T await(CompletableFuture<T> response) throws IOException {
         try {
             return response.get();

@@ -6,8 +6,9 @@ import java.util.stream.Collectors;
 
 /**
  * Tracks the leaders that were asked for a membership change and may still propose it. A leader keeps working on its
- * latest request for a while, and a later leader may recover what it proposed. A withdrawn change is therefore known
- * not to take effect only after each of these leaders has confirmed that.
+ * latest request for a while, and a later leader may recover its proposal. A withdrawn change is therefore only known
+ * to have no effect once each of these leaders has confirmed the withdrawal.
+ *
  * <p>Not thread-safe.
  */
 public final class AskedLeaders {
@@ -28,7 +29,7 @@ public final class AskedLeaders {
     private final Set<Integer> asked = new TreeSet<>();
     private boolean withdrawn;
     private boolean cancelled;
-    private long cancelledNanos; // when the cancellation was first seen
+    private long cancelledNanos; // The time at which the cancellation was first seen.
 
     /**
      * Creates a tracker with no leaders.
@@ -85,28 +86,30 @@ public final class AskedLeaders {
 
     /**
      * Builds the message for a change that may take effect although the caller no longer waits for it.
-     * @param why why the caller stopped waiting
-     * @return the reason, followed by the leaders that may propose the change and what to do next
+     *
+     * @param why the reason why the caller stopped waiting
+     * @return the reason, followed by the leaders that may propose the change and by advice for the caller
      */
     public String mayGoOn(String why) {
-        return why + ". But " + this + " asked, too, and may have put it into the log" + again();
+        return why + ". However, " + this + " also asked for the change and may have proposed it" + again();
     }
 
     /** {@return a message suffix that explains how to find out the outcome of the change} */
     public String again() {
-        return ". To learn how it ends, ask for it again with withId(" + change + "L)";
+        return ". To learn the outcome, request the change again with withId(" + change + "L)";
     }
 
     /**
      * Explains why a change that is not in the log has ended.
+     *
      * @param cancelled true if the change was cancelled, false if its deadline is near
-     * @param waited what the change was waiting for
+     * @param waited a description of the condition that the change was waiting for
      * @return a human-readable reason
      */
     public static String reason(boolean cancelled, String waited) {
         return cancelled
-                ? "the change of the members was cancelled"
-                : "the members were not changed before the deadline: " + waited;
+                ? "the membership change was cancelled"
+                : "the membership was not changed before the deadline: " + waited;
     }
 
     /** {@return the leaders as the start of a sentence, such as "node 1 was"} */

@@ -8,14 +8,18 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The client side of a session ({@code docs/internals/protocol.md} §10). Tracks whether a session exists and its
+ * The client side of a session ({@code docs/internals/protocol.md} §10). Tracks whether a session exists, and its
  * pending calls, which are numbered from 1. The pending sequence numbers span at most one window, because members
  * reject commands that are further ahead. After a session is lost, a new one may be opened, and numbering restarts.
- * <p>This class contains only what its two users share. A member ({@code PendingProposals}) learns the outcome of a
- * command from its own log, on the apply thread. It cannot know whether a request is waiting in the leader's queue, so
- * it retries a session request with increasing backoff. A remote client ({@code CommandCalls}) has one thread and one
- * connection, on which it is notified of each rejected frame.
- * <p>Owned by one thread, except for methods that state otherwise. The thread that removes a call must complete it.
+ *
+ * <p>This class contains only the logic that its two users share. A member ({@code PendingProposals}) learns the
+ * outcome of a command from its own log, on the apply thread. It cannot know whether a request is waiting in the
+ * leader's queue, so it retries a session request with increasing backoff. A remote client ({@code CommandCalls}) has
+ * one thread and one connection, on which it is notified of each rejected frame.
+ *
+ * <p>An instance is owned by one thread, except for methods that state otherwise. The thread that removes a call must
+ * complete it.
+ *
  * @param <C> the call type
  */
 public final class ClientSession<C extends NumberedCall> {
@@ -42,12 +46,12 @@ public final class ClientSession<C extends NumberedCall> {
     private static final int PLACES_AT_FIRST = 8;
     private static final int GROWTH = 8;
 
-    private final int window; // a power of two
+    private final int window; // The window is a power of two.
     private volatile Ring<C> open;
-    private volatile long id; // 0: there is no session
-    private volatile long nonce; // of the pending OPEN; 0 if there is none
+    private volatile long id; // This is 0 if there is no session.
+    private volatile long nonce; // The nonce of the pending OPEN, or 0 if there is none.
     private long next = 1;
-    private long floor = 1; // no call with a lower sequence is pending
+    private long floor = 1; // No call with a lower sequence number is pending.
     private long saidNanos;
 
     /**
@@ -66,7 +70,7 @@ public final class ClientSession<C extends NumberedCall> {
 
     // ---- session lifecycle
 
-    /** {@return the session's id; 0 if there is none. Any thread} */
+    /** {@return the session's id, or 0 if there is no session} Any thread may call this method. */
     public long id() {
         return id;
     }
@@ -76,7 +80,7 @@ public final class ClientSession<C extends NumberedCall> {
         return id != 0;
     }
 
-    /** {@return the nonce of the pending {@code OPEN}; 0 if there is none} Any thread. */
+    /** {@return the nonce of the pending {@code OPEN}, or 0 if there is none} Any thread may call this method. */
     public long nonce() {
         return nonce;
     }
@@ -192,7 +196,8 @@ public final class ClientSession<C extends NumberedCall> {
     }
 
     /**
-     * Removes a call atomically. Any thread.
+     * Removes a call atomically. Any thread may call this method.
+     *
      * @return whether the call was pending, in which case the caller must complete it
      */
     public boolean take(C call) {
@@ -217,7 +222,7 @@ public final class ClientSession<C extends NumberedCall> {
         }
     }
 
-    /** Visits the pending calls in no particular order. Any thread. */
+    /** Visits the pending calls in no particular order. Any thread may call this method. */
     public void forEachUnordered(Consumer<? super C> each) {
         for (Ring<C> ring = open; ring != null; ring = ring.before()) {
             for (int index = 0; index < ring.calls().length(); index++) {

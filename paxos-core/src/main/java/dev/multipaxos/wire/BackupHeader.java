@@ -9,18 +9,18 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a backup says of itself before its content.
+ * The header that precedes the content of a backup file.
  *
- * @param isLog whether the content is a part of the log, else a snapshot
- * @param founding what the cluster was founded with
- * @param node the member whose copy it is
- * @param slot the last slot of the snapshot, or the first one of the log
- * @param logTimeMillis the log time behind the last slot of the snapshot; 0 for the log
- * @param writtenMillis when the backup began, on the clock of the machine that took it
- * @param members where the members were
+ * @param isLog true if the content is part of the log, false if it is a snapshot
+ * @param founding the cluster's bootstrap configuration
+ * @param node the member that the data was copied from
+ * @param slot the last slot of the snapshot, or the first slot of the log
+ * @param logTimeMillis the log time after the last slot of the snapshot; 0 for a log file
+ * @param writtenMillis the time at which the backup began, on the clock of the machine that took it
+ * @param members the members' addresses at that time
  * @param isStale whether the snapshot was taken without the confirmation of a quorum
  * @param instanceId the cluster's {@link InstanceId}
- * @param encryption how the content is encrypted; null if it is not
+ * @param encryption the encryption parameters; null if the content is not encrypted
  */
 public record BackupHeader(
         boolean isLog,
@@ -34,7 +34,7 @@ public record BackupHeader(
         long instanceId,
         @Nullable Encryption encryption) {
 
-    /** The highest format that is read. Only encrypted files are written in it. */
+    /** The highest supported format version. Only encrypted files are written in this version. */
     public static final int FORMAT = 2;
 
     private static final int PLAIN_FORMAT = 1;
@@ -43,14 +43,14 @@ public record BackupHeader(
      * The parameters of an encrypted file.
      *
      * @param keyId the id of the operator's key
-     * @param salt random bytes that give the file a key of its own
-     * @param keyCheck derived from the key and the salt, so that a wrong key is not reported as damage
+     * @param salt random bytes from which the file's own key is derived
+     * @param keyCheck a value derived from the key and the salt, so that a wrong key is not reported as corruption
      */
     public record Encryption(String keyId, Bytes salt, long keyCheck) {}
 
     private static final Parser<BackupHead> PARSER = Head.parser(BackupHead.parser());
 
-    /** Freezes the list. */
+    /** Makes an immutable copy of the list. */
     public BackupHeader {
         members = List.copyOf(members);
     }
@@ -93,7 +93,7 @@ public record BackupHeader(
         return FoundingRecordCodec.clusterId(FoundingRecordCodec.encode(founding));
     }
 
-    /** {@return the encoding} */
+    /** {@return the encoded header} */
     public Bytes encode() {
         Bytes record = FoundingRecordCodec.encode(founding);
         BackupHead.Builder proto = BackupHead.newBuilder()
@@ -116,11 +116,11 @@ public record BackupHeader(
     }
 
     /**
-     * Reads what {@link #encode} wrote.
+     * Decodes the output of {@link #encode}.
      *
-     * @param bytes anything at all may be in it
+     * @param bytes untrusted input
      * @return the header
-     * @throws WireException if it is not valid, or newer than this version
+     * @throws WireException if the header is invalid, or its format is newer than this version supports
      */
     public static BackupHeader decode(Bytes bytes) throws WireException {
         BackupHead proto;

@@ -22,9 +22,8 @@ import picocli.CommandLine.Option;
 @Command(
         name = "backup",
         sortOptions = false,
-        description =
-                "Copies the state of a running cluster from a healthy member. The backup holds every command that was"
-                        + " acknowledged before it began, or the command fails.",
+        description = "Backs up the state of a running cluster from a healthy member. The backup contains every"
+                + " command that was acknowledged before it began; otherwise the command fails.",
         footer = {
             "",
             "Example: paxos backup --at db1:7001,db2:7001 --to /backup/monday.paxos",
@@ -46,20 +45,20 @@ final class BackupCommand implements Callable<Integer> {
             names = "--to",
             required = true,
             paramLabel = "FILE",
-            description = "where to; - for the standard output; with --follow a directory")
+            description = "the backup file, or - for standard output; with --follow, a directory")
     private String to;
 
     @Option(
             names = "--follow",
-            description =
-                    "go on, and copy the log as it grows, until the command is ended: each slot and time can be restored then")
+            description = "keep copying the log until the command is stopped, so that any slot or point in time"
+                    + " can be restored")
     private boolean follow;
 
     @Option(
             names = "--every",
             paramLabel = "TIME",
             defaultValue = "24h",
-            description = "with --follow: how often the whole state is copied again (${DEFAULT-VALUE})")
+            description = "with --follow: the interval between full backups (${DEFAULT-VALUE})")
     private String every;
 
     @Option(
@@ -72,18 +71,17 @@ final class BackupCommand implements Callable<Integer> {
     @Option(
             names = "--keys",
             paramLabel = "FILE",
-            description =
-                    "encrypt the backup with the last key of this file, which has the format of the members' key file")
+            description = "encrypt the backup with the last key in this file, which has the same format as the"
+                    + " members' key file")
     private @Nullable String keys;
 
     @Option(
             names = "--allow-stale",
-            description =
-                    "if no quorum confirms the backup within the timeout, copy the member that has executed the most;"
-                            + " acknowledged commands may be missing")
+            description = "if no quorum confirms the backup within the timeout, copy from the most up-to-date"
+                    + " member; acknowledged commands may be missing")
     private boolean allowStale;
 
-    /** Made by picocli. */
+    /** Instantiated by picocli. */
     BackupCommand() {}
 
     @Override
@@ -93,7 +91,7 @@ final class BackupCommand implements Callable<Integer> {
         if (follow) {
             follow(cluster, options);
         } else if (to.equals(STREAM)) {
-            // System.out would not report that the disk behind it is full.
+            // System.out would not report a write error, such as a full disk.
             try (OutputStream out = new FileOutputStream(FileDescriptor.out)) {
                 BackupResult result = cluster.operate(operator -> operator.backUp(cluster.addresses(), out, options));
                 warn(result);
@@ -103,7 +101,7 @@ final class BackupCommand implements Callable<Integer> {
             Path file = path();
             if (Files.exists(file)) {
                 throw new CommandFailed(
-                        CommandFailed.USAGE, "--to: " + file + " is there already: name another file, or remove it");
+                        CommandFailed.USAGE, "--to: " + file + " already exists: specify another file, or remove it");
             }
             BackupResult result = write(cluster, file, options);
             warn(result);
@@ -158,7 +156,7 @@ final class BackupCommand implements Callable<Integer> {
             });
         } catch (IOException e) {
             throw new CommandFailed(
-                    CommandFailed.FAILED, "the copy to " + path() + " has ended: " + CommandFailed.text(e));
+                    CommandFailed.FAILED, "the continuous backup to " + path() + " failed: " + CommandFailed.text(e));
         }
     }
 

@@ -16,7 +16,7 @@ final class BackupVerification {
 
     private BackupVerification() {}
 
-    /** {@return whether the path is a file, or a directory with backups that is not the directory of a storage} */
+    /** {@return whether the path is a file, or a directory that contains backups and is not a storage directory} */
     static boolean isBackup(Path path) throws IOException {
         if (!Files.isDirectory(path)) {
             return Files.exists(path);

@@ -20,32 +20,33 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** A change of the members: its options, and following it until it is done. */
+/** The options of a membership change. This class also requests the change and follows it until it completes. */
 @SuppressWarnings("UnusedVariable") // picocli sets the options
 final class Change {
     private static final long LOOK_MILLIS = 100;
-    private static final long ID_MAX = 1L << 53; // beyond it some who read JSON would round it
-    private static final int LOOKS_A_LINE = 10; // while only numbers change
+    private static final long ID_MAX = 1L << 53; // Some JSON parsers would round larger numbers.
+    private static final int LOOKS_A_LINE = 10; // The polls per printed line while only the numbers change.
 
     @Option(
             names = "--within",
             paramLabel = "TIME",
-            description = "how long the change has to get into the log: 10m (the default), 90s, 2h")
+            description = "the deadline for the change to enter the log: 10m (the default), 90s, 2h")
     private @Nullable String within;
 
     @Option(
             names = "--quorums",
             paramLabel = "ELECT,CHOOSE",
-            description = "how many members then elect a leader, and choose a value; without it a majority")
+            description = "the new quorum sizes for electing a leader and for choosing a value; the default is a"
+                    + " majority")
     private @Nullable String quorums;
 
     @Option(
             names = "--again",
             paramLabel = "CHANGE",
-            description = "the number of this change, if it was asked for before and nobody knows what came of it")
+            description = "the id of an earlier request for this change whose outcome is unknown")
     private @Nullable Long again;
 
-    /** Asks for a change, and tells how far it is until it is done. */
+    /** Requests a change and prints its progress until it completes. */
     int run(MembersCommand command, Function<Members, MembershipChange> wish) throws IOException {
         Output output = command.output();
         Cluster cluster = command.connection().cluster();
@@ -55,8 +56,7 @@ final class Change {
             LeaderWatch watch = new LeaderWatch(operator, cluster, before);
             try (PaxosClient<Bytes, Bytes> client = cluster.client(watch.addresses())) {
                 MembershipChange change = begin(client.members().withId(id), wish);
-                output.progress(
-                        "change " + id + " is asked for; if this command ends early, ask again with --again " + id);
+                output.progress("requested change " + id + "; if this command ends early, retry with --again " + id);
                 Set<Integer> members = follow(change, watch, output);
                 Set<Integer> removed = new TreeSet<>(before.members());
                 removed.removeAll(members);
@@ -94,7 +94,7 @@ final class Change {
                 return change.future().get(LOOK_MILLIS, TimeUnit.MILLISECONDS);
             } catch (TimeoutException e) {
                 Progress now = change.progress();
-                boolean stays = isAlike(now, last); // what is over at once is no news
+                boolean stays = isAlike(now, last); // Short-lived stages are not reported.
                 if (stays && (!isAlike(now, said) || (!now.equals(said) && looks % LOOKS_A_LINE == 0))) {
                     output.progress(text(now));
                     said = now;
@@ -114,10 +114,10 @@ final class Change {
     private static String text(Progress progress) {
         return switch (progress.stage()) {
             case WAITING -> "waiting: " + progress.why();
-            case CATCHING_UP -> "node " + progress.node() + " catches up, " + progress.slots() + " slots to go";
-            case PROPOSED -> "the change is in the log, or on its way there";
-            case GOVERNS -> "the new members decide";
-            case SETTLED -> "the new members hold everything";
+            case CATCHING_UP -> "node " + progress.node() + " is catching up, " + progress.slots() + " slots remaining";
+            case PROPOSED -> "the change has been proposed";
+            case GOVERNS -> "the new membership is in effect";
+            case SETTLED -> "the new members have the complete state";
         };
     }
 
@@ -148,7 +148,7 @@ final class Change {
                 ? new CommandFailed(CommandFailed.FAILED, String.valueOf(cause.getMessage()))
                 : new CommandFailed(
                         CommandFailed.UNAVAILABLE,
-                        (cause == null ? "it is not known what came of the change" : cause.getMessage())
-                                + ". Ask for the same change again with --again " + id + "; it takes effect once");
+                        (cause == null ? "the outcome of the change is unknown" : cause.getMessage())
+                                + ". Retry the same change with --again " + id + "; it takes effect only once");
     }
 }

@@ -10,7 +10,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.ParentCommand;
 
-/** The commands below {@code paxos members}, which change who they are. */
+/** The subcommands of {@code paxos members} that change the membership. */
 @SuppressWarnings({"UnusedVariable", "NullAway.Init"}) // picocli sets the fields
 final class ChangeCommands {
 
@@ -20,7 +20,8 @@ final class ChangeCommands {
             name = "add",
             sortOptions = false,
             abbreviateSynopsis = true,
-            description = "Makes nodes members. Each must run already, started with join on an empty directory.",
+            description = "Adds nodes as members. Each node must already be running, started with join on an"
+                    + " empty directory.",
             footer = {"", "Example: ${ROOT-COMMAND-NAME} members add 4 --at db1:7001,db2:7001"})
     static final class Add implements Callable<Integer> {
         @ParentCommand
@@ -29,7 +30,11 @@ final class ChangeCommands {
         @Mixin
         private Change change;
 
-        @Parameters(arity = "1..*", paramLabel = "NEW", split = ",", description = "their ids, never used before")
+        @Parameters(
+                arity = "1..*",
+                paramLabel = "NEW",
+                split = ",",
+                description = "the ids of the new nodes, which must never have been used before")
         private List<Integer> added;
 
         @Override
@@ -42,7 +47,8 @@ final class ChangeCommands {
             name = "remove",
             sortOptions = false,
             abbreviateSynopsis = true,
-            description = "Removes members for good, dead or alive. Their ids never return.",
+            description =
+                    "Permanently removes members, whether they are running or not. Their ids can never be" + " reused.",
             footer = {"", "Example: ${ROOT-COMMAND-NAME} members remove 3 --at db1:7001,db2:7001"})
     static final class Remove implements Callable<Integer> {
         @ParentCommand
@@ -51,7 +57,7 @@ final class ChangeCommands {
         @Mixin
         private Change change;
 
-        @Parameters(arity = "1..*", paramLabel = "OLD", split = ",", description = "their ids")
+        @Parameters(arity = "1..*", paramLabel = "OLD", split = ",", description = "the ids of the members to remove")
         private List<Integer> removed;
 
         @Override
@@ -64,9 +70,8 @@ final class ChangeCommands {
             name = "replace",
             sortOptions = false,
             abbreviateSynopsis = true,
-            description =
-                    "Puts new nodes in the place of members, in one step. The members may be dead; the new nodes must run"
-                            + " already, started with join on an empty directory.",
+            description = "Replaces members with new nodes in one step. The members may be down. The new nodes"
+                    + " must already be running, started with join on an empty directory.",
             footer = {
                 "",
                 "Example: ${ROOT-COMMAND-NAME} members replace 3 4 --at db1:7001,db2:7001",
@@ -79,10 +84,10 @@ final class ChangeCommands {
         @Mixin
         private Change change;
 
-        @Parameters(index = "0", paramLabel = "OLD", split = ",", description = "the id of the member, or several")
+        @Parameters(index = "0", paramLabel = "OLD", split = ",", description = "the ids of the members to remove")
         private List<Integer> removed;
 
-        @Parameters(index = "1", paramLabel = "NEW", split = ",", description = "the id of the new node, or several")
+        @Parameters(index = "1", paramLabel = "NEW", split = ",", description = "the ids of the new nodes")
         private List<Integer> added;
 
         @Override
@@ -91,7 +96,7 @@ final class ChangeCommands {
         }
     }
 
-    /** What decisions are counted by. */
+    /** Whether quorums count zones. */
     enum Counted {
         ON,
         OFF
@@ -101,8 +106,8 @@ final class ChangeCommands {
             name = "zones",
             sortOptions = false,
             abbreviateSynopsis = true,
-            description =
-                    "Has the cluster count the zones of its members, or the members again. Each must say its zone already.",
+            description = "Switches between quorums that count zones and quorums that count members. Each member"
+                    + " must already be configured with its zone.",
             footer = {"", "Example: ${ROOT-COMMAND-NAME} members zones on --at db1:7001,db2:7001"})
     static final class Zones implements Callable<Integer> {
         @ParentCommand
@@ -111,7 +116,7 @@ final class ChangeCommands {
         @Mixin
         private Change change;
 
-        @Parameters(paramLabel = "on|off", description = "whether zones are counted")
+        @Parameters(paramLabel = "on|off", description = "whether quorums count zones")
         private Counted counted;
 
         @Override

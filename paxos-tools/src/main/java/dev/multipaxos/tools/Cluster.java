@@ -19,12 +19,12 @@ import org.jspecify.annotations.Nullable;
 /**
  * The members that a command contacts.
  *
- * @param addresses {@code host:port} each
- * @param place the option, or the file and line, that named the addresses
+ * @param addresses the addresses, as {@code host:port}
+ * @param place the option, or the file and line, that specified the addresses
  * @param timeout how long to wait for a response
  * @param snapshotTimeout how long to wait for a snapshot that makes no progress
- * @param group their group
- * @param tls this side's certificate and the trusted authorities; null for plain TCP
+ * @param group the members' group
+ * @param tls the client certificate and the trusted authorities; null for plain TCP
  */
 record Cluster(
         List<String> addresses,
@@ -34,7 +34,7 @@ record Cluster(
         int group,
         @Nullable Tls tls) {
 
-    /** The largest that members can have: whatever a command or a part of a snapshot takes is let in. */
+    /** The largest frame size that members can be configured with, so that any command or snapshot part is accepted. */
     private static final int FRAME_BYTES_MAX = 128 << 20;
 
     private static final Duration CONNECT_MAX = Duration.ofSeconds(2);
@@ -54,7 +54,7 @@ record Cluster(
                 .group(group)
                 .deadline(timeout)
                 .connectDeadline(half.compareTo(CONNECT_MAX) < 0 ? half : CONNECT_MAX)
-                .nativeEpoll(false); // it would make the start longer, and nothing else shorter
+                .nativeEpoll(false); // Native epoll would only slow down startup.
         try {
             return (tls == null ? builder : builder.tls(tls)).start();
         } catch (PaxosException.InvalidConfiguration e) {
@@ -79,15 +79,16 @@ record Cluster(
             return "";
         }
         return tls == null && message.contains("TLS")
-                ? "\nSay who you are with --certificate, --key and --trust"
-                : "\nStart one, or say with --at where they are";
+                ? "\nSpecify a client certificate with --certificate, --key and --trust"
+                : "\nStart a member, or specify the members' addresses with --at";
     }
 
     private Operator operator() {
         NettyOptions options = NettyOptions.defaults()
-                .withPeerOutboundBytesMax(2 * FRAME_BYTES_MAX) // it must hold the largest frame, and nothing is sent
+                // The limit must fit the largest frame, but is never reached.
+                .withPeerOutboundBytesMax(2 * FRAME_BYTES_MAX)
                 .withClientOutboundBytesMax(2 * FRAME_BYTES_MAX)
-                .withHandshakeDeadline(half()) // a request has twice as long
+                .withHandshakeDeadline(half()) // A request may take twice as long.
                 .withNativeEpoll(false);
         NettyTransport transport = tls == null ? NettyTransport.tcp(options) : NettyTransport.tls(tls, options);
         try {
@@ -100,7 +101,7 @@ record Cluster(
         }
     }
 
-    /** {@return why a request failed, without the member's address, with which such messages begin} */
+    /** {@return the reason why a request failed, without the member's address at the start of the message} */
     static String trouble(String address, Throwable failure) {
         Throwable cause =
                 failure instanceof CompletionException && failure.getCause() != null ? failure.getCause() : failure;
@@ -108,7 +109,10 @@ record Cluster(
         return trouble.startsWith(address + ": ") ? trouble.substring(address.length() + 2) : trouble;
     }
 
-    /** {@return half of the timeout, within the limits of connections, so that a failed attempt is known in time} */
+    /**
+     * {@return half of the timeout, clamped to the range allowed for connections} A failed connection attempt is then
+     * detected before the timeout expires.
+     */
     private Duration half() {
         Duration half = timeout.dividedBy(2);
         return half.compareTo(HALF_MIN) < 0 ? HALF_MIN : half.compareTo(HALF_MAX) > 0 ? HALF_MAX : half;

@@ -9,8 +9,8 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
 
 /**
- * Aborts a command. The user sees only the message, so it states what happened, which option or file is affected and
- * what to do. An empty message is not printed.
+ * Aborts a command. The user sees only the message, so the message must describe the failure, name the affected option
+ * or file, and give advice. An empty message is not printed.
  */
 final class CommandFailed extends RuntimeException {
     private static final long serialVersionUID = 1;
@@ -48,15 +48,15 @@ final class CommandFailed extends RuntimeException {
             int code = known instanceof PaxosException.InvalidConfiguration ? USAGE : isOpen ? UNAVAILABLE : FAILED;
             return new CommandFailed(code, String.valueOf(known.getMessage()));
         }
-        return new CommandFailed(FAILED, "this should not happen: " + failure);
+        return new CommandFailed(FAILED, "unexpected error: " + failure);
     }
 
     /** {@return a readable message for an I/O failure} Some of Java's messages contain only the file name. */
     static String text(IOException failure) {
         if (failure instanceof NoSuchFileException) {
-            return "there is no " + failure.getMessage();
+            return "no such file or directory: " + failure.getMessage();
         } else if (failure instanceof AccessDeniedException) {
-            return "this user may not use " + failure.getMessage();
+            return "permission denied: " + failure.getMessage();
         }
         return failure.getMessage() == null ? failure.toString() : failure.getMessage();
     }

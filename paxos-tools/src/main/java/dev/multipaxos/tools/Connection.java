@@ -17,12 +17,13 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ScopeType;
 
 /**
- * The options that say which cluster is meant, and how to reach it. A file can have them, too; an option counts more.
+ * The options that identify a cluster and specify how to connect to it. They can also be set in a settings file. A
+ * command-line option overrides the file.
  */
 @SuppressWarnings("UnusedVariable") // picocli sets the options
 final class Connection {
 
-    /** The variable that names a file of settings for all commands. */
+    /** The environment variable that names a settings file for all commands. */
     static final String FILE_VARIABLE = "PAXOS_CONFIG";
 
     private static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(10);
@@ -44,16 +45,15 @@ final class Connection {
             names = "--" + AT,
             paramLabel = "HOST:PORT",
             scope = ScopeType.INHERIT,
-            description = "some of the members, or all, with commas between them")
+            description = "the comma-separated addresses of some or all members")
     private @Nullable List<String> at;
 
     @Option(
             names = "--config",
             paramLabel = "FILE",
             scope = ScopeType.INHERIT,
-            description =
-                    "a file with lines such as 'at = db1:7001, db2:7001', for these options; else the file that the"
-                            + " variable " + FILE_VARIABLE + " names")
+            description = "a settings file for these options, with lines such as 'at = db1:7001, db2:7001'; the"
+                    + " default is the file named by the environment variable " + FILE_VARIABLE)
     private @Nullable String config;
 
     @Option(
@@ -67,28 +67,28 @@ final class Connection {
             names = "--" + CERTIFICATE,
             paramLabel = "FILE",
             scope = ScopeType.INHERIT,
-            description = "for TLS: the certificate to show, PEM")
+            description = "for TLS: the client certificate, in PEM format")
     private @Nullable String certificate;
 
     @Option(
             names = "--" + KEY,
             paramLabel = "FILE",
             scope = ScopeType.INHERIT,
-            description = "for TLS: its private key, PEM")
+            description = "for TLS: the certificate's private key, in PEM format")
     private @Nullable String key;
 
     @Option(
             names = "--" + TRUST,
             paramLabel = "FILE",
             scope = ScopeType.INHERIT,
-            description = "for TLS: the authorities that sign the members' certificates, PEM")
+            description = "for TLS: the authorities that sign the members' certificates, in PEM format")
     private @Nullable String trust;
 
     @Option(
             names = "--" + KEY_STORE,
             paramLabel = "FILE",
             scope = ScopeType.INHERIT,
-            description = "for TLS, in place of these three: a key store, PKCS#12 or JKS")
+            description = "for TLS, instead of the three PEM files: a PKCS#12 or JKS key store")
     private @Nullable String keyStore;
 
     @Option(
@@ -102,7 +102,7 @@ final class Connection {
             names = "--" + GROUP,
             paramLabel = "N",
             scope = ScopeType.INHERIT,
-            description = "the group, if the members were given one other than 1")
+            description = "the members' group id; the default is 1")
     private @Nullable String group;
 
     private Map<String, Setting> options() {
@@ -124,7 +124,7 @@ final class Connection {
         }
     }
 
-    /** {@return the members that are asked; {@link CommandFailed} if what was typed makes no sense} */
+    /** {@return the cluster to contact} Throws {@link CommandFailed} if a setting is invalid. */
     Cluster cluster() {
         Map<String, Setting> options = options();
         Map<String, Setting> settings = new HashMap<>();
@@ -132,7 +132,8 @@ final class Connection {
         if (named != null) {
             settings.putAll(SettingsFile.read(named.path(), NAMES));
         }
-        if (options.containsKey(KEY_STORE) || options.containsKey(CERTIFICATE)) { // one kind counts, not a mixture
+        // TLS options replace all TLS settings from the file.
+        if (options.containsKey(KEY_STORE) || options.containsKey(CERTIFICATE)) {
             settings.keySet().removeAll(Set.of(CERTIFICATE, KEY, TRUST, KEY_STORE, PASSWORD_FILE));
         }
         settings.putAll(options);
@@ -153,7 +154,7 @@ final class Connection {
         return name == null || name.isBlank() ? null : new Setting(name.strip(), FILE_VARIABLE, Path.of(""));
     }
 
-    /** Somebody may paste the list of members as it was given to them: {@code 1=db1:7001, 2=db2:7001}. */
+    /** Parses the addresses. A pasted member list, such as {@code 1=db1:7001, 2=db2:7001}, is also accepted. */
     private static List<String> addresses(@Nullable Setting at) {
         List<String> addresses = at == null
                 ? List.of()
@@ -164,8 +165,8 @@ final class Connection {
         if (addresses.isEmpty()) {
             throw new CommandFailed(
                     CommandFailed.USAGE,
-                    "whom to ask is not said: name some of the members with --at HOST:PORT,HOST:PORT, or with a line"
-                            + " 'at = …' in the file that --config or " + FILE_VARIABLE + " names");
+                    "no member address was given: specify some members with --at HOST:PORT,HOST:PORT, or"
+                            + " with a line 'at = …' in the file named by --config or " + FILE_VARIABLE);
         }
         return List.copyOf(new LinkedHashSet<>(addresses));
     }
@@ -196,8 +197,9 @@ final class Connection {
         if (setting == null) {
             throw new CommandFailed(
                     CommandFailed.USAGE,
-                    because.place() + " is given, and " + name + " is not: TLS needs --certificate, --key and --trust,"
-                            + " or --key-store and --password-file");
+                    because.place() + " is given, but " + name
+                            + " is not: TLS needs --certificate, --key and --trust, or --key-store and"
+                            + " --password-file");
         }
         return setting;
     }

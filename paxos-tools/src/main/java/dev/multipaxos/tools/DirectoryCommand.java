@@ -18,7 +18,7 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** What the commands have in common: a directory, which they read and never touch, and two ways to print. */
+/** The base class of the commands that read a directory without modifying it, and print text or JSON. */
 @SuppressWarnings({"UnusedVariable", "NullAway.Init"}) // picocli sets the options
 abstract class DirectoryCommand implements Callable<Integer> {
     @Spec
@@ -26,7 +26,7 @@ abstract class DirectoryCommand implements Callable<Integer> {
 
     @Parameters(
             paramLabel = "DIRECTORY",
-            description = "the directory of the storage; for verify also a backup file or directory")
+            description = "the storage directory; for verify, also a backup file or backup directory")
     private Path directory;
 
     @Mixin
@@ -34,19 +34,19 @@ abstract class DirectoryCommand implements Callable<Integer> {
 
     @Option(
             names = "--in-use",
-            description =
-                    "look though a node uses the directory: what it writes or removes may seem unfinished or damaged")
+            description = "read the directory even if a node is using it; files that the node writes or removes"
+                    + " may appear unfinished or damaged")
     private boolean inUse;
 
     @Option(
             names = "--keys",
             paramLabel = "FILE",
-            description =
-                    "the keys of an encrypted directory or backup, as the node has them; without them less can be told")
+            description = "the node's key file, for an encrypted directory or backup; without it, less"
+                    + " information is available")
     private @Nullable String keys;
 
     /**
-     * Prints what was asked for.
+     * Runs the command and prints its result.
      *
      * @return the exit code
      */
@@ -60,7 +60,8 @@ abstract class DirectoryCommand implements Callable<Integer> {
         if (!inUse && FileStorage.isInUse(new FileSystemDisk(directory))) {
             throw new ParameterException(
                     spec.commandLine(),
-                    directory + " is used by a node: stop it first, or add --in-use to look all the same");
+                    directory + " is in use by a node: stop the node first, or add --in-use to read the directory"
+                            + " anyway");
         }
         PrintWriter out = spec.commandLine().getOut();
         int code = run(out);
@@ -74,7 +75,7 @@ abstract class DirectoryCommand implements Callable<Integer> {
         boolean isStorage =
                 given == null ? FileStorage.inspect(disk, visitor) : FileStorage.inspect(disk, given, visitor);
         if (!isStorage) {
-            throw new ParameterException(spec.commandLine(), directory + " is not the directory of a storage");
+            throw new ParameterException(spec.commandLine(), directory + " is not a storage directory");
         }
     }
 

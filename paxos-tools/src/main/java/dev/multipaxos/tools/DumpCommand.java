@@ -16,7 +16,7 @@ import picocli.CommandLine.Option;
         name = "dump",
         sortOptions = false,
         showDefaultValues = true,
-        description = "Prints the records of the journal in the order in which they were written, one a line.",
+        description = "Prints the journal's records in the order in which they were written, one per line.",
         footer = {"", "Example: ${ROOT-COMMAND-NAME} dump /var/lib/paxos --from 41 --to 42"})
 @SuppressWarnings("FieldMayBeFinal") // picocli sets the options
 final class DumpCommand extends DirectoryCommand {
@@ -27,17 +27,17 @@ final class DumpCommand extends DirectoryCommand {
     @Option(
             names = "--from",
             paramLabel = "SLOT",
-            description = "only records that touch this slot or a later one; 0 means those that touch none, too")
+            description = "only records for this slot or a later one; 0 also includes records without a slot")
     private long from = 0;
 
     @Option(
             names = "--to",
             paramLabel = "SLOT",
             defaultValue = "9223372036854775807",
-            description = "only records that touch this slot or an earlier one, or none")
+            description = "only records for this slot or an earlier one, and records without a slot")
     private long to;
 
-    @Option(names = "--values", description = "print the values, in hexadecimal digits, not only their sizes")
+    @Option(names = "--values", description = "print the values in hexadecimal, in addition to their sizes")
     private boolean values;
 
     /** Instantiated by picocli. */
@@ -115,7 +115,7 @@ final class DumpCommand extends DirectoryCommand {
         }
 
         private boolean isLeftOut(int id, long slotFrom, long slotTo) {
-            if (out.checkError()) { // the reader closed the pipe, as head does on a large journal
+            if (out.checkError()) { // The reader has closed the pipe, as head does on a large journal.
                 throw new CommandFailed(CommandFailed.FAILED, "");
             }
             return (group != 0 && id != group) || slotTo < from || slotFrom > to;

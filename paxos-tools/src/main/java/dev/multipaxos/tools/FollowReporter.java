@@ -9,7 +9,10 @@ import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.Locale;
 
-/** Prints the events of {@code paxos backup --follow}, and its lag at an interval and whenever a stall begins or ends. */
+/**
+ * Prints the events of {@code paxos backup --follow}. It also prints the lag periodically and whenever a stall begins
+ * or ends.
+ */
 final class FollowReporter implements FollowListener {
     private final Output output;
     private final long everyNanos;

@@ -19,7 +19,8 @@ import picocli.CommandLine.Command;
 /** {@code paxos inspect}. */
 @Command(
         name = "inspect",
-        description = "Says whose directory it is, what is in it, and what its journal says last of each group.",
+        description = "Shows the node that owns a storage directory, the files in it, and the latest journal"
+                + " state of each group.",
         footer = {"", "Example: ${ROOT-COMMAND-NAME} inspect /var/lib/paxos"})
 final class InspectCommand extends DirectoryCommand {
 
@@ -47,9 +48,8 @@ final class InspectCommand extends DirectoryCommand {
             FoundingRecord founding = identity.founding();
             if (founding != null) {
                 String kind = founding.group() == FoundingRecord.CATALOG ? "a PaxosHost, whose catalog is " : "";
-                out.println("founded as " + kind + "group " + founding.group() + ", alpha " + founding.alpha()
-                        + ", quorums "
-                        + founding.phase1() + " and " + founding.phase2()
+                out.println("bootstrapped as " + kind + "group " + founding.group() + ", alpha " + founding.alpha()
+                        + ", quorums " + founding.phase1() + " and " + founding.phase2()
                         + (founding.quorumSystem().equals(FoundingRecord.ZONES) ? " of the zones" : ""));
                 founding.members()
                         .forEach(member -> out.println("  member " + member.node() + " at " + member.address()
@@ -75,7 +75,8 @@ final class InspectCommand extends DirectoryCommand {
                     + " records"
                     + slots(group.slotFrom, group.slotTo));
             for (Pinned pinned : group.pinned.values()) {
-                out.println("  node " + pinned.node() + " is known by storage " + Long.toHexString(pinned.storageId()));
+                out.println(
+                        "  node " + pinned.node() + " is pinned to storage " + Long.toHexString(pinned.storageId()));
             }
         }
         for (Snapshot snapshot : summary.snapshots()) {

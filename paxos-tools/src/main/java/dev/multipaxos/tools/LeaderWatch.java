@@ -22,12 +22,12 @@ final class LeaderWatch {
         this.addresses.addAll(members.addresses().values());
     }
 
-    /** {@return the addresses that were typed, and those of all members that have been seen} */
+    /** {@return the addresses that the user specified, and the addresses of all members seen so far} */
     List<String> addresses() {
         return List.copyOf(addresses);
     }
 
-    /** Looks for a leader. Throws {@link PaxosException.Unavailable} if none has been seen within the timeout. */
+    /** Checks for a leader. Throws {@link PaxosException.Unavailable} if no leader has been seen within the timeout. */
     void check() throws IOException {
         String why = "no member knows a leader";
         try {
@@ -42,7 +42,7 @@ final class LeaderWatch {
         }
         if (System.nanoTime() - seenNanos >= cluster.timeout().toNanos()) {
             throw new PaxosException.Unavailable(
-                    "it is not known what came of the change, as no leader was found within the timeout: " + why);
+                    "the outcome of the change is unknown, because no leader was found within the timeout: " + why);
         }
     }
 }

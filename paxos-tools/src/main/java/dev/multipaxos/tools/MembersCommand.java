@@ -7,12 +7,12 @@ import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
-/** {@code paxos members}: who they are. Below it are the commands that change that. */
+/** {@code paxos members}, which lists the members. Its subcommands change the membership. */
 @Command(
         name = "members",
         sortOptions = false,
         abbreviateSynopsis = true,
-        description = "Tells who the members are, or changes that.",
+        description = "Lists the members, or changes the membership.",
         subcommands = {
             ChangeCommands.Add.class,
             ChangeCommands.Remove.class,
@@ -33,7 +33,7 @@ final class MembersCommand implements Callable<Integer> {
     @Mixin
     private Output output;
 
-    /** Made by picocli. */
+    /** Instantiated by picocli. */
     MembersCommand() {}
 
     Connection connection() {
@@ -57,10 +57,10 @@ final class MembersCommand implements Callable<Integer> {
                     + (member == list.leader() ? "  leads" : ""));
         }
         if (list.leader() == 0) {
-            output.line("no member that answered knows a leader, so this list may be out of date");
+            output.line("no responding member knows a leader, so this list may be out of date");
         }
         if (!list.settled()) {
-            output.line("the last change is not settled yet: who was removed is still needed");
+            output.line("the last change is not settled yet: the removed members are still needed");
         }
         return 0;
     }

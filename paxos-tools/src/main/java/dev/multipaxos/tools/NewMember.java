@@ -14,14 +14,14 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** The options that say which member of a new cluster gets a past, and where. */
+/** The options that specify which member of a new cluster to restore, and into which directory. */
 @SuppressWarnings({"UnusedVariable", "NullAway.Init"}) // picocli sets the options
 final class NewMember {
 
     @Option(
             names = "--to",
             paramLabel = "DIRECTORY",
-            description = "the new member's directory, empty or not there yet")
+            description = "the new member's directory, which must be empty or not exist yet")
     private @Nullable String to;
 
     @Option(names = "--node", paramLabel = "N", description = "the id of the new member")
@@ -30,57 +30,63 @@ final class NewMember {
     @Option(
             names = "--members",
             paramLabel = "N=HOST:PORT,…",
-            description = "all members of the new cluster, with commas between them")
+            description = "all members of the new cluster, separated by commas")
     private @Nullable String members;
 
     @Option(
             names = "--zones",
             paramLabel = "ZONES",
-            description =
-                    "the new members' zones, such as 'east=1,2 west=3,4 north=5', or none; else those of the old cluster")
+            description = "the new members' zones, such as 'east=1,2 west=3,4 north=5', or none; the default is"
+                    + " the old cluster's zones")
     private @Nullable String zones;
 
     @Option(
             names = "--quorums",
             paramLabel = "ELECT,CHOOSE",
-            description = "the new cluster's quorums, such as 3,2, or majority; else those of the old one")
+            description = "the new cluster's quorums, such as 3,2, or majority; the default is the old cluster's"
+                    + " quorums")
     private @Nullable String quorums;
 
     @Option(
             names = "--founding",
             paramLabel = "NAME",
-            description =
-                    "names the new cluster, the same for each of its members and never used before; else one is drawn and printed")
+            description = "the name of the new cluster, which must be the same for all its members and never used"
+                    + " before; by default a random name is generated and printed")
     private @Nullable String founding;
 
     @Option(
             names = "--alpha",
             paramLabel = "SLOTS",
-            description = "the new cluster's Limits.alpha; else that of the old one")
+            description = "the new cluster's Limits.alpha; the default is the old cluster's value")
     private @Nullable Integer alpha;
 
     @Option(
             names = "--keys",
             paramLabel = "FILE",
-            description = "keys that read an encrypted backup or directory, and that encrypt the new directory")
+            description =
+                    "the keys that decrypt an encrypted backup or directory, and that encrypt the new" + " directory")
     private @Nullable String keys;
 
     @Option(
             names = "--without-sessions",
-            description = "end the sessions of the old cluster, as a time-out does: for a copy beside the original")
+            description = "end the old cluster's sessions as if they had timed out; use this for a copy that runs"
+                    + " alongside the original")
     private boolean withoutSessions;
 
     @Option(
             names = "--allow-incomplete",
-            description = "if slots are missing or damaged, restore those before them instead of failing")
+            description = "if slots are missing or damaged, restore the earlier slots instead of failing")
     private boolean allowIncomplete;
 
-    /** {@return whether a member is to be made; a forgotten {@code --to} must not look like a finished restore} */
+    /**
+     * {@return whether the user wants to create a member} Any of the three options counts, so that a forgotten {@code
+     * --to} does not look like a finished restore.
+     */
     boolean isWanted() {
         return to != null || members != null || node != 0;
     }
 
-    /** {@return a storage in a directory, with the keys} */
+    /** {@return a storage in the directory, encrypted if keys were given} */
     FileStorage storage(Path directory) {
         StorageKeys given = keys();
         return given == null ? FileStorage.at(directory) : FileStorage.at(directory, given);
@@ -94,20 +100,20 @@ final class NewMember {
                 : StorageKeys.file(Setting.ofOption("--keys", keys).path());
     }
 
-    /** {@return the members as they were typed, with or without spaces anywhere} */
+    /** {@return the entries of the member list, ignoring extra spaces} */
     private static List<String> list(String typed) {
         return Stream.of(typed.replaceAll("\\s*([=:])\\s*", "$1").split("[,;\\s]+", -1))
                 .filter(each -> !each.isEmpty())
                 .toList();
     }
 
-    /** Makes its directory, and says what to do next. */
+    /** Restores the member's directory and prints the next steps. */
     void make(Restoration restoration, String command, Output output) throws IOException {
         String place = to;
         if (place == null || members == null || node == 0) {
             throw new CommandFailed(
                     CommandFailed.USAGE,
-                    "say which member is to be made: --to DIRECTORY --node N --members 1=HOST:PORT,2=HOST:PORT");
+                    "specify the member to create: --to DIRECTORY --node N --members" + " 1=HOST:PORT,2=HOST:PORT");
         }
         Path directory = Setting.ofOption("--to", place).path();
         String name = founding == null
@@ -147,12 +153,12 @@ final class NewMember {
             });
             return;
         }
-        output.line(directory + ": node " + node + " of a new cluster, with all that was chosen up to slot "
-                + restoration.slot() + ", " + restoration.time());
-        output.line("It has the " + QuorumLayout.describe(membership));
+        output.line(directory + ": node " + node + " of a new cluster, restored up to slot " + restoration.slot() + ", "
+                + restoration.time());
+        output.line("The new cluster has " + QuorumLayout.describe(membership));
         if (founding == null && membership.members().size() > 1) {
-            output.line(
-                    "Make the other members in the same way, each with its own --node, and with --founding " + name);
+            output.line("Create the other members in the same way, each with its own --node, and with" + " --founding "
+                    + name);
         }
         output.line("Then start all of them: member(" + node + ", " + QuorumLayout.expression(membership) + ")"
                 + (alpha == null ? "" : ", Limits.alpha " + alpha) + ". " + command);

@@ -11,7 +11,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ScopeType;
 import picocli.CommandLine.Spec;
 
-/** Where a command prints: text for people, or JSON for programs. */
+/** Prints the output of a command as human-readable text or as JSON. */
 @SuppressWarnings({"UnusedVariable", "NullAway.Init"}) // picocli sets the fields
 final class Output {
     private static final JsonFactory JSON = JsonFactory.builder()
@@ -24,7 +24,7 @@ final class Output {
         void write(JsonGenerator json) throws IOException;
     }
 
-    @Option(names = "--json", scope = ScopeType.INHERIT, description = "print JSON instead of text for people")
+    @Option(names = "--json", scope = ScopeType.INHERIT, description = "print JSON instead of human-readable text")
     private boolean json;
 
     @Spec(Spec.Target.MIXEE)
@@ -34,17 +34,20 @@ final class Output {
         return json;
     }
 
-    /** {@return where results go} */
+    /** {@return the writer for results} */
     PrintWriter out() {
         return command.commandLine().getOut();
     }
 
-    /** Prints a line for people. What others have named may hold anything, and must not move the cursor. */
+    /**
+     * Prints a line of text. Control characters are replaced, because the text may contain untrusted names that must
+     * not move the cursor.
+     */
     void line(String text) {
         out().println(visible(text));
     }
 
-    /** Says how far the command is, beside the results. */
+    /** Prints a progress message to standard error. */
     void progress(String text) {
         command.commandLine().getErr().println(visible(text));
     }
@@ -66,7 +69,7 @@ final class Output {
         json.writeEndArray();
     }
 
-    /** {@return a text whose control characters are shown as a question mark, but for the ends of lines} */
+    /** {@return the text with each control character, except newlines and tabs, replaced by a question mark} */
     static String visible(String text) {
         return text.replaceAll("[\\p{Cc}\\p{Cf}\\p{Zl}\\p{Zp}&&[^\n\t]]", "?");
     }

@@ -2,10 +2,10 @@ package dev.multipaxos.tools;
 
 import picocli.CommandLine.Command;
 
-/** The command {@code paxos}. A new command of it is a class of its own, and registers here. */
+/** The {@code paxos} command. Each subcommand is a separate class that is registered here. */
 @Command(
         name = "paxos",
-        description = "Operates a cluster of Multipaxos, and looks into the directories of its members.",
+        description = "Operates a Multipaxos cluster and inspects the directories of its members.",
         synopsisSubcommandLabel = "COMMAND",
         versionProvider = Program.Version.class,
         subcommands = {
@@ -25,20 +25,20 @@ import picocli.CommandLine.Command;
         footer = {"", "'paxos COMMAND --help' explains a command, with an example."},
         exitCodeListHeading = "%nExit codes:%n",
         exitCodeList = {
-            "0:all went well",
-            "1:something is missing or damaged, or the cluster has refused",
-            "2:the command line or a file of settings is wrong, or the directory cannot be used",
-            "3:no member answered, or it is not known what came of it"
+            "0:success",
+            "1:data is missing or damaged, or the cluster refused the request",
+            "2:the command line or a settings file is invalid, or the directory cannot be used",
+            "3:no member responded, or the outcome is unknown"
         })
 public final class Paxos extends Program {
 
-    /** Made by {@link #main}, and by what writes the completion for shells. */
+    /** Instantiated by {@link #main} and by the generator of the shell completion script. */
     Paxos() {}
 
     /**
-     * Runs the command and ends the process.
+     * Runs the command and exits the process.
      *
-     * @param arguments as {@code --help} says
+     * @param arguments the command line, as described by {@code --help}
      */
     public static void main(String[] arguments) {
         run(new Paxos(), arguments);

@@ -10,12 +10,12 @@ import picocli.CommandLine.Command;
         name = "paxos-log",
         versionProvider = Program.Version.class,
         subcommands = {InspectCommand.class, VerifyCommand.class, DumpCommand.class},
-        description = "Looks into the directory of a storage whose node is stopped. It never writes.",
+        description = "Inspects the storage directory of a stopped node, without modifying it.",
         exitCodeListHeading = "%nExit codes:%n",
         exitCodeList = {
-            "0:what was asked for was found, whole",
-            "1:something is missing or damaged",
-            "2:the command line is wrong, this is no directory of a storage, or a node uses it"
+            "0:the requested data was found and is intact",
+            "1:data is missing or damaged",
+            "2:the command line is invalid, the path is not a storage directory, or a node is using it"
         })
 public final class PaxosLog extends Program {
 

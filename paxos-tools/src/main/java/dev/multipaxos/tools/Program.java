@@ -22,7 +22,7 @@ abstract class Program implements Runnable {
             names = {"-h", "--help"},
             usageHelp = true,
             scope = ScopeType.INHERIT,
-            description = "explain the command")
+            description = "show help for the command")
     private boolean help;
 
     @Option(
@@ -38,12 +38,13 @@ abstract class Program implements Runnable {
     public final void run() {
         throw new ParameterException(
                 spec.commandLine(),
-                "say which command: " + String.join(", ", spec.subcommands().keySet()) + "; --help tells all");
+                "specify a command: " + String.join(", ", spec.subcommands().keySet()) + "; see --help");
     }
 
     /** Runs a program and exits the process. */
     static void run(Program program, String[] arguments) {
-        // There is deliberately no logging backend. The failure message contains everything that the user needs.
+        // There is deliberately no logging backend. The failure message contains all the information that the user
+        // needs.
         System.setProperty("slf4j.internal.verbosity", "ERROR");
         PrintWriter out = new PrintWriter(System.out, true, StandardCharsets.UTF_8);
         PrintWriter err = new PrintWriter(System.err, true, StandardCharsets.UTF_8);
@@ -67,15 +68,15 @@ abstract class Program implements Runnable {
                 .setExecutionExceptionHandler(failed);
     }
 
-    /** {@return a hint for picocli's own errors} This program's messages already state what to do. */
+    /** {@return a hint for picocli's own errors} This program's own messages already contain advice. */
     private static String advice(ParameterException failure) {
         if (failure.getClass() == ParameterException.class) {
             return "";
         }
         List<String> similar =
                 failure instanceof UnmatchedArgumentException unknown ? unknown.getSuggestions() : List.of();
-        return (similar.isEmpty() ? ". '" : "; do you mean " + similar.get(0) + "? '")
-                + failure.getCommandLine().getCommandSpec().qualifiedName() + " --help' tells all";
+        return (similar.isEmpty() ? ". See '" : "; do you mean " + similar.get(0) + "? See '")
+                + failure.getCommandLine().getCommandSpec().qualifiedName() + " --help'";
     }
 
     private static void complain(CommandLine line, String message) {

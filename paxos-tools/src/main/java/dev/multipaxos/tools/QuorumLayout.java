@@ -7,7 +7,10 @@ import java.util.Locale;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** Gives the members of a restored cluster their zones and quorums: those of the options, or else the old cluster's. */
+/**
+ * Assigns zones and quorums to the members of a restored cluster. They come from the options, or by default from the
+ * old cluster.
+ */
 final class QuorumLayout {
 
     private QuorumLayout() {}
@@ -22,7 +25,8 @@ final class QuorumLayout {
      * @param quorums the option {@code --quorums}; null if it was not given
      */
     static Membership apply(Membership members, Membership old, @Nullable String zones, @Nullable String quorums) {
-        boolean isReducedToOne = members.members().size() == 1 && old.members().size() > 1; // nothing to count
+        // A single member needs neither zones nor quorums.
+        boolean isReducedToOne = members.members().size() == 1 && old.members().size() > 1;
         Membership zoned = members;
         if (zones != null) {
             zoned = members.withZones(parseZones(zones));
@@ -30,8 +34,9 @@ final class QuorumLayout {
             if (!ids(members).equals(ids(old))) {
                 throw new CommandFailed(
                         CommandFailed.USAGE,
-                        "the old cluster has the zones " + String.join(" ", zones(old)) + ", and the new members have"
-                                + " other ids: name their zones with --zones 'NAME=ID,ID NAME=ID', or say --zones none");
+                        "the old cluster has the zones " + String.join(" ", zones(old))
+                                + ", but the new members have different ids: specify their zones with --zones"
+                                + " 'NAME=ID,ID NAME=ID', or use --zones none");
             }
             zoned = members.withZones(zones(old).toArray(String[]::new));
         }
@@ -47,8 +52,8 @@ final class QuorumLayout {
             throw new CommandFailed(
                     CommandFailed.USAGE,
                     "the old cluster has quorums of " + old.phase1() + " and " + old.phase2() + " among " + voters(old)
-                            + ", and the new one has " + voters(zoned)
-                            + ": name its quorums with --quorums ELECT,CHOOSE, or say --quorums majority");
+                            + ", but the new cluster has " + voters(zoned)
+                            + ": specify its quorums with --quorums ELECT,CHOOSE, or use --quorums majority");
         }
         return zoned.withQuorums(old.phase1(), old.phase2());
     }
@@ -68,7 +73,7 @@ final class QuorumLayout {
                 : membership.zones().size() + " zones";
     }
 
-    /** {@return the zones as {@link Membership#withZones} takes them} */
+    /** {@return the zones in the format of {@link Membership#withZones}} */
     static List<String> zones(Membership membership) {
         return membership.zones().stream()
                 .map(zone -> membership.members().stream()
@@ -78,7 +83,7 @@ final class QuorumLayout {
                 .toList();
     }
 
-    /** {@return the ids, zones and quorums, for people} */
+    /** {@return a human-readable description of the ids, zones and quorums} */
     static String describe(Membership membership) {
         return "members " + ids(membership)
                 + (membership.zones().isEmpty() ? ", no zones" : ", zones " + String.join(" ", zones(membership)))

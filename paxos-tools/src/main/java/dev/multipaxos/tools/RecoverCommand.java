@@ -14,9 +14,11 @@ import picocli.CommandLine.Parameters;
         name = "recover",
         sortOptions = false,
         description = {
-            "For a cluster that has lost a majority of its members for good: tells what the directories of the others still hold, and with --to"
-                    + " makes a member of a new cluster from the best of them.",
-            "What only the lost members had is lost. If a majority can be had back, start it instead: then nothing is."
+            "Recovers a cluster that has permanently lost a majority of its members. Shows the contents of"
+                    + " the surviving members' directories. With --to, creates a member of a new cluster from the"
+                    + " best directory.",
+            "Data that only the lost members had is lost. If you can bring back a majority, do that"
+                    + " instead, because it loses no data."
         },
         footer = {
             "",
@@ -35,7 +37,7 @@ final class RecoverCommand implements Callable<Integer> {
     @Parameters(
             paramLabel = "DIRECTORY",
             arity = "1..*",
-            description = "the directories of members that are left, of nodes that are stopped")
+            description = "the directories of the surviving members, whose nodes must be stopped")
     private List<String> directories;
 
     /** Instantiated by picocli. */
@@ -52,16 +54,17 @@ final class RecoverCommand implements Callable<Integer> {
             if (survivor.isOfOtherClusterThan(best)) {
                 throw new CommandFailed(
                         CommandFailed.USAGE,
-                        survivor.directory() + " and " + best.directory() + " are of different clusters");
+                        survivor.directory() + " and " + best.directory() + " belong to different clusters");
             }
             best = survivor.isBetterThan(best) ? survivor : best;
         }
         if (member.isWanted()) {
             try (Restoration restoration = Restoration.ofSurvivor(member.storage(best.directory()))) {
-                output.progress("going on with what node " + best.node() + " has, in " + best.directory());
+                output.progress("recovering from the data of node " + best.node() + " in " + best.directory());
                 member.make(
                         restoration,
-                        "Keep the old directories until you have checked the new cluster. Nodes that are started on them stay outside",
+                        "Keep the old directories until you have checked the new cluster. Nodes started on"
+                                + " them cannot join the new cluster",
                         output);
             }
         } else {
@@ -92,16 +95,16 @@ final class RecoverCommand implements Callable<Integer> {
             return;
         }
         for (Survivor survivor : survivors) {
-            output.line(survivor.directory() + ": node " + survivor.node() + ", chosen up to slot "
-                    + survivor.chosenUpTo() + ", votes up to slot " + survivor.end() + ", the last command of "
-                    + survivor.time()
-                    + (survivor.damaged() == 0
-                            ? ""
-                            : ", DAMAGED in " + survivor.damaged() + " places: see 'paxos verify'"));
+            output.line(
+                    survivor.directory() + ": node " + survivor.node() + ", chosen up to slot " + survivor.chosenUpTo()
+                            + ", votes up to slot " + survivor.end() + ", last command at " + survivor.time()
+                            + (survivor.damaged() == 0
+                                    ? ""
+                                    : ", DAMAGED in " + survivor.damaged() + " places: see 'paxos verify'"));
         }
-        output.line("The best is that of node " + best.node() + ". Commands that were answered after " + best.time()
-                + " may be lost, if only members that are not among these had them");
-        output.line(
-                "To go on with it, add --to DIRECTORY --node N --members 1=HOST:PORT,… for each member of a new cluster");
+        output.line("The best source is node " + best.node() + ". Commands acknowledged after " + best.time()
+                + " may be lost if only members that are not listed here had them");
+        output.line("To recover from it, add --to DIRECTORY --node N --members 1=HOST:PORT,… for each member of"
+                + " a new cluster");
     }
 }

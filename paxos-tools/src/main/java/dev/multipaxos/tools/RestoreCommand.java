@@ -24,9 +24,9 @@ import picocli.CommandLine.Parameters;
         name = "restore",
         sortOptions = false,
         description = {
-            "Makes a member of a new cluster from a backup. Run it for each member, then start them.",
-            "Without --to it checks the files that it would use, and tells what is in them.",
-            "Nothing of the old cluster can get into the new one, and the backup stays as it is."
+            "Creates a member of a new cluster from a backup. Run it for each member, then start the" + " members.",
+            "Without --to, it only verifies the files that it would use and shows their contents.",
+            "Nodes of the old cluster cannot join the new cluster. The backup is not modified."
         },
         footer = {
             "",
@@ -41,38 +41,36 @@ final class RestoreCommand implements Callable<Integer> {
     @Mixin
     private Output output;
 
-    @Parameters(
-            paramLabel = "BACKUP",
-            description = "the file of a backup, or the directory that 'paxos backup --follow' has kept")
+    @Parameters(paramLabel = "BACKUP", description = "a backup file, or a directory written by 'paxos backup --follow'")
     private String backup;
 
-    @Option(names = "--slot", paramLabel = "N", description = "restore no more than up to this slot")
+    @Option(names = "--slot", paramLabel = "N", description = "the last slot to restore")
     private @Nullable Long slot;
 
     @Option(
             names = "--time",
             paramLabel = "TIME",
-            description =
-                    "leave out what was proposed later: 2026-12-23T08:15:00Z, or '2026-12-23 08:15' in this machine's time zone")
+            description = "omit commands proposed after this time: 2026-12-23T08:15:00Z, or '2026-12-23 08:15' in"
+                    + " this machine's time zone")
     private @Nullable String time;
 
     @Option(names = "--require-encryption", description = "with --keys: refuse a backup that is not encrypted")
     private boolean requireEncryption;
 
-    /** Made by picocli. */
+    /** Instantiated by picocli. */
     RestoreCommand() {}
 
     @Override
     public Integer call() throws IOException {
         Path place = Setting.ofOption("BACKUP", backup).path();
         if (!Files.exists(place)) {
-            throw new CommandFailed(CommandFailed.USAGE, place + " is not there");
+            throw new CommandFailed(CommandFailed.USAGE, place + " does not exist");
         } else if (slot != null && time != null) {
-            throw new CommandFailed(CommandFailed.USAGE, "say --slot or --time, not both");
+            throw new CommandFailed(CommandFailed.USAGE, "specify --slot or --time, not both");
         }
         try (Restoration restoration = open(place)) {
             if (member.isWanted()) {
-                member.make(restoration, "The old cluster, if it still runs, goes on by itself", output);
+                member.make(restoration, "The old cluster, if it is still running, continues independently", output);
                 return 0;
             }
             tell(place, restoration);
@@ -102,8 +100,8 @@ final class RestoreCommand implements Callable<Integer> {
             if (!restoration.shortfall().isEmpty()) {
                 output.line("INCOMPLETE: " + restoration.shortfall() + ". A restore needs --allow-incomplete");
             }
-            output.line(
-                    "To restore that, add --to DIRECTORY --node N --members 1=HOST:PORT,… for each member of a new cluster");
+            output.line("To restore this backup, add --to DIRECTORY --node N --members 1=HOST:PORT,… for each"
+                    + " member of a new cluster");
         }
     }
 
@@ -118,7 +116,7 @@ final class RestoreCommand implements Callable<Integer> {
         return keys == null ? Restoration.ofBackup(place) : Restoration.ofEncryptedBackup(place, keys);
     }
 
-    /** {@return a time as people write it, with or without a zone, seconds or the time of day} */
+    /** {@return the parsed time} The time zone, the seconds and the time of day are optional. */
     static Instant instant(String typed) {
         String text = typed.strip().toUpperCase(Locale.ROOT).replaceFirst("\\s+", "T");
         ZoneId here = ZoneId.systemDefault();
@@ -133,7 +131,8 @@ final class RestoreCommand implements Callable<Integer> {
         } catch (DateTimeException e) {
             throw new CommandFailed(
                     CommandFailed.USAGE,
-                    "--time: '" + typed + "' is no time: say 2026-12-23T08:15:00Z, or '2026-12-23 08:15' in " + here);
+                    "--time: '" + typed + "' is not a valid time: use 2026-12-23T08:15:00Z, or '2026-12-23 08:15' in "
+                            + here);
         }
     }
 }

@@ -18,16 +18,15 @@ import picocli.CommandLine.Parameters;
         name = "rotate-keys",
         sortOptions = false,
         abbreviateSynopsis = true,
-        description =
-                "Has members rewrite their files under their current storage key, one after the other. Add the new"
-                        + " key first. Exit code 0: these members need no other key any more.",
+        description = "Makes members rewrite their files with their current storage key, one member at a time."
+                + " Add the new key first. Exit code 0: these members no longer need any other key.",
         footer = {"", "Example: ${ROOT-COMMAND-NAME} rotate-keys 1,2,3 --at db1:7001,db2:7001"})
 @SuppressWarnings({"UnusedVariable", "NullAway.Init"}) // picocli sets the fields
 final class RotateKeysCommand implements Callable<Integer> {
 
     private static final long FIRST_WAIT_MILLIS = 500;
 
-    @Parameters(arity = "1..*", paramLabel = "MEMBER", split = ",", description = "their ids")
+    @Parameters(arity = "1..*", paramLabel = "MEMBER", split = ",", description = "the ids of the members")
     private List<Integer> members;
 
     @Mixin
@@ -36,7 +35,7 @@ final class RotateKeysCommand implements Callable<Integer> {
     @Mixin
     private Output output;
 
-    /** Made by picocli. */
+    /** Instantiated by picocli. */
     RotateKeysCommand() {}
 
     @Override
@@ -44,7 +43,7 @@ final class RotateKeysCommand implements Callable<Integer> {
         Cluster cluster = connection.cluster();
         return cluster.operate(operator -> {
             Survey survey = Survey.of(operator.survey(cluster.addresses(), id -> true));
-            members.forEach(survey::reached); // fails before any member has begun
+            members.forEach(survey::reached); // Fail before any member has started its rotation.
             for (int member : members) {
                 print(member, rotate(operator, survey, member));
             }

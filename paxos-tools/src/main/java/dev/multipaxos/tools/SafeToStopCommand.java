@@ -19,9 +19,8 @@ import picocli.CommandLine.Parameters;
         name = "safe-to-stop",
         sortOptions = false,
         abbreviateSynopsis = true,
-        description =
-                "Tells whether the cluster keeps serving if one more member is stopped, or if the named members are"
-                        + " stopped together. Exit code 0: it does. 1: it does not. 3: no member answers.",
+        description = "Checks whether the cluster keeps serving if one more member is stopped, or if the given"
+                + " members are stopped together. Exit code 0: safe. 1: not safe. 3: no member responds.",
         footer = {"", "Example: ${ROOT-COMMAND-NAME} safe-to-stop 2 --at db1:7001,db2:7001"})
 @SuppressWarnings({"UnusedVariable", "NullAway.Init", "FieldMayBeFinal"}) // picocli sets the fields
 final class SafeToStopCommand implements Callable<Integer> {
@@ -30,7 +29,8 @@ final class SafeToStopCommand implements Callable<Integer> {
             arity = "0..*",
             paramLabel = "MEMBER",
             split = ",",
-            description = "the ids of the members to stop; without any, every single member must be safe to stop")
+            description =
+                    "the ids of the members to stop; if omitted, each individual member must be safe to" + " stop")
     private List<Integer> members = List.of();
 
     @Mixin
@@ -39,7 +39,7 @@ final class SafeToStopCommand implements Callable<Integer> {
     @Mixin
     private Output output;
 
-    /** Made by picocli. */
+    /** Instantiated by picocli. */
     SafeToStopCommand() {}
 
     @Override
@@ -47,7 +47,7 @@ final class SafeToStopCommand implements Callable<Integer> {
         Cluster cluster = connection.cluster();
         Survey survey = cluster.operate(operator -> Survey.of(operator.survey(cluster.addresses(), id -> true)));
         Set<Integer> stopped = new TreeSet<>(members);
-        stopped.forEach(survey::answer); // fails for an id that is not a member's
+        stopped.forEach(survey::answer); // This fails if an id does not belong to a member.
         StopSafety now = StopSafety.of(survey.statuses());
         Map<Integer, String> unavailable = new TreeMap<>(now.unavailable());
         survey.answers().forEach((id, answer) -> {
@@ -75,7 +75,10 @@ final class SafeToStopCommand implements Callable<Integer> {
         return unsafe.isEmpty() ? 0 : CommandFailed.FAILED;
     }
 
-    /** {@return the members that must not be stopped, with the reasons; each is judged as the last of the set to stop} */
+    /**
+     * {@return the members that must not be stopped, with the reasons} Each member is evaluated as if it were the last
+     * of the set to stop.
+     */
     static Map<Integer, String> unsafe(Survey survey, Set<Integer> stopped) {
         Map<Integer, String> unsafe = new TreeMap<>();
         for (int id : stopped.isEmpty() ? survey.list().members() : stopped) {

@@ -9,11 +9,11 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * What somebody has typed, as an option or into a file.
+ * A value from a command-line option or a settings file.
  *
- * @param value as it was typed, without spaces around it
- * @param place the option, or the file with the line
- * @param directory where relative paths begin
+ * @param value the value as typed, without surrounding spaces
+ * @param place the option, or the file and line
+ * @param directory the base directory for relative paths
  */
 record Setting(String value, String place, Path directory) {
 
@@ -24,23 +24,26 @@ record Setting(String value, String place, Path directory) {
         return new Setting(value.strip(), name, Path.of(""));
     }
 
-    /** {@return a file; a shell does not know {@code ~} behind an equals sign, and a file never does} */
+    /**
+     * {@return the value as a path} A leading {@code ~} is expanded here, because it is not expanded in a settings
+     * file, or by a shell after an equals sign.
+     */
     Path path() {
         try {
             return value.startsWith("~/")
                     ? Path.of(System.getProperty("user.home"), value.substring(2))
                     : directory.resolve(value);
         } catch (InvalidPathException e) {
-            throw wrong("is no name of a file (" + e.getReason() + ")");
+            throw wrong("is not a valid file name (" + e.getReason() + ")");
         }
     }
 
-    /** {@return a time: seconds, or a number with its unit} */
+    /** {@return the value as a duration} A number without a unit means seconds. */
     Duration duration() {
         Matcher parts = DURATION.matcher(value.toLowerCase(Locale.ROOT));
         double millis = parts.matches() ? Double.parseDouble(parts.group(1)) * millisOf(parts.group(2)) : 0;
         if (!(millis >= 1 && millis <= DURATION_MAX.toMillis())) {
-            throw wrong("is no time from 1ms to 24h: say 10 or 10s for ten seconds, 500ms, 5m, 1h");
+            throw wrong("is not a duration from 1ms to 24h: use 10 or 10s for ten seconds, 500ms, 5m, 1h");
         }
         return Duration.ofMillis(Math.round(millis));
     }
@@ -55,7 +58,7 @@ record Setting(String value, String place, Path directory) {
         };
     }
 
-    /** {@return a number from 1 on} */
+    /** {@return the value as a positive integer} */
     int positive() {
         try {
             int number = Integer.parseInt(value);
@@ -63,23 +66,23 @@ record Setting(String value, String place, Path directory) {
                 return number;
             }
         } catch (NumberFormatException e) {
-            // said below
+            // The error is reported below.
         }
-        throw wrong("is no number from 1 to " + Integer.MAX_VALUE);
+        throw wrong("is not a number from 1 to " + Integer.MAX_VALUE);
     }
 
-    /** {@return two positive numbers that have a comma between them} */
+    /** {@return the value as two comma-separated positive integers} */
     int[] pair() {
         String[] both = value.split("\\s*,\\s*", -1);
         if (both.length != 2) {
-            throw wrong("is not two numbers with a comma between them, such as 3,2");
+            throw wrong("is not a pair of comma-separated numbers, such as 3,2");
         }
         return new int[] {
             new Setting(both[0], place, directory).positive(), new Setting(both[1], place, directory).positive()
         };
     }
 
-    /** {@return a file that exists} */
+    /** {@return the value as the path of an existing file} */
     Path existingFile() {
         Path file = path();
         if (Files.notExists(file)) {

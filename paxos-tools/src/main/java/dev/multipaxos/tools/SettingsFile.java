@@ -32,14 +32,15 @@ final class SettingsFile {
     private SettingsFile() {}
 
     /**
-     * Reads a file.
+     * Reads a settings file.
      *
-     * @param names what it may set
-     * @return what it sets, by name; without what is empty
+     * @param names the allowed setting names
+     * @return the settings by name, except those with an empty value
      */
     static Map<String, Setting> read(Path file, Set<String> names) {
         List<String> lines = lines(file);
-        Path directory = Objects.requireNonNull(file.toAbsolutePath().getParent(), "what has lines is no root");
+        Path directory =
+                Objects.requireNonNull(file.toAbsolutePath().getParent(), "a readable file has a parent directory");
         Map<String, Setting> settings = new HashMap<>();
         for (int i = 0; i < lines.size(); i++) {
             String line =
@@ -50,17 +51,17 @@ final class SettingsFile {
             String place = file + ", line " + (i + 1);
             Matcher parts = LINE.matcher(line);
             if (!parts.matches()) {
-                throw wrong(place + ": '" + line + "' is no setting: write name = value");
+                throw wrong(place + ": '" + line + "' is not a setting: write name = value");
             }
             String name = parts.group(1).toLowerCase(Locale.ROOT).replace('_', '-');
             if (!names.contains(name)) {
-                throw wrong(place + ": there is no setting '" + parts.group(1) + "', but "
+                throw wrong(place + ": unknown setting '" + parts.group(1) + "'; the valid settings are "
                         + String.join(", ", names.stream().sorted().toList()));
             }
             Setting setting = new Setting(value(parts.group(2), place), place + ", " + name, directory);
             Setting before = setting.value().isEmpty() ? null : settings.put(name, setting);
             if (before != null) {
-                throw wrong(setting.place() + " was set before, in " + before.place() + ": remove one of the two");
+                throw wrong(setting.place() + " was already set in " + before.place() + ": remove one of the two");
             }
         }
         return settings;
@@ -82,7 +83,7 @@ final class SettingsFile {
         String decoded = text.flip().toString();
         if (isMalformed) {
             throw wrong(
-                    file + ", line " + (decoded + ".").lines().count() + " is no text in UTF-8: save the file as that");
+                    file + ", line " + (decoded + ".").lines().count() + " is not valid UTF-8: save the file as UTF-8");
         }
         return decoded.lines().toList();
     }

@@ -14,12 +14,13 @@ import picocli.CommandLine.Parameters;
         name = "snapshot",
         sortOptions = false,
         abbreviateSynopsis = true,
-        description = "Has members take a snapshot, one after the other, and waits until it is on their disks.",
+        description =
+                "Makes members take a snapshot, one member at a time, and waits until each snapshot is" + " durable.",
         footer = {"", "Example: ${ROOT-COMMAND-NAME} snapshot 2 --at db1:7001,db2:7001"})
 @SuppressWarnings({"UnusedVariable", "NullAway.Init"}) // picocli sets the fields
 final class SnapshotCommand implements Callable<Integer> {
 
-    @Parameters(arity = "1..*", paramLabel = "MEMBER", split = ",", description = "their ids")
+    @Parameters(arity = "1..*", paramLabel = "MEMBER", split = ",", description = "the ids of the members")
     private List<Integer> members;
 
     @Mixin
@@ -28,7 +29,7 @@ final class SnapshotCommand implements Callable<Integer> {
     @Mixin
     private Output output;
 
-    /** Made by picocli. */
+    /** Instantiated by picocli. */
     SnapshotCommand() {}
 
     @Override
@@ -36,7 +37,7 @@ final class SnapshotCommand implements Callable<Integer> {
         Cluster cluster = connection.cluster();
         return cluster.operate(operator -> {
             Survey survey = Survey.of(operator.survey(cluster.addresses(), members::contains));
-            members.forEach(survey::reached); // all that is wrong is to be known before anything is done
+            members.forEach(survey::reached); // Check all members before taking any snapshot.
             for (int member : members) {
                 tell(member, take(operator, member, survey.reached(member)));
             }
@@ -50,7 +51,7 @@ final class SnapshotCommand implements Callable<Integer> {
         } catch (CompletionException e) {
             throw new CommandFailed(
                     CommandFailed.FAILED,
-                    "member " + member + " has taken no snapshot: " + Cluster.trouble(address, e));
+                    "member " + member + " failed to take a snapshot: " + Cluster.trouble(address, e));
         }
     }
 

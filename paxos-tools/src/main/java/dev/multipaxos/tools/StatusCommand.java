@@ -20,14 +20,13 @@ import picocli.CommandLine.Option;
         name = "status",
         sortOptions = false,
         abbreviateSynopsis = true,
-        description =
-                "Asks every member how it is, and says what is wrong and what to do. Exit code 0: all answer, are ready, and"
-                        + " reach each other.",
+        description = "Shows the status of every member, with any problems and advice. Exit code 0: all members"
+                + " respond, are ready, and can reach each other.",
         footer = {"", "Example: ${ROOT-COMMAND-NAME} status --at db1:7001,db2:7001"})
 @SuppressWarnings({"UnusedVariable", "NullAway.Init"}) // picocli sets the fields
 final class StatusCommand implements Callable<Integer> {
 
-    @Option(names = "--details", description = "print all that a member says of itself")
+    @Option(names = "--details", description = "print the complete status of each member")
     private boolean details;
 
     @Mixin
@@ -36,7 +35,7 @@ final class StatusCommand implements Callable<Integer> {
     @Mixin
     private Output output;
 
-    /** Made by picocli. */
+    /** Instantiated by picocli. */
     StatusCommand() {}
 
     @Override
@@ -51,22 +50,22 @@ final class StatusCommand implements Callable<Integer> {
         return survey.isWhole() ? 0 : CommandFailed.FAILED;
     }
 
-    // ---- for people ----
+    // ---- text output ----
 
     private void print(Survey survey, int member, Survey.Answer answer) {
         NodeStatus status = answer.status();
         if (status == null) {
-            output.line(member + "  " + answer.address() + "  does not answer: " + answer.trouble());
+            output.line(member + "  " + answer.address() + "  does not respond: " + answer.trouble());
             return;
         }
         long lacks = status.log().knownUpTo() - status.log().executedSlot();
         output.line(member + "  " + answer.address() + "  " + role(status) + "  slot "
-                + status.log().executedSlot() + (lacks > 0 ? ", lacks " + lacks : "") + "  "
+                + status.log().executedSlot() + (lacks > 0 ? ", lag " + lacks : "") + "  "
                 + (status.health().isReady() ? "ready" : "NOT READY")
                 + (status.log().rebuilding() ? ", rebuilding" : ""));
         Set<Integer> unreached = survey.unreached(status);
         if (!unreached.isEmpty()) {
-            output.line("   does not reach " + unreached);
+            output.line("   cannot reach " + unreached);
         }
         for (Problem problem : status.health().problems()) {
             output.line("   " + problem.reason() + ": " + problem);
@@ -83,7 +82,7 @@ final class StatusCommand implements Callable<Integer> {
         return status.isLeader() ? "leads" : status.leader() == 0 ? "knows no leader" : "follows " + status.leader();
     }
 
-    // ---- for programs ----
+    // ---- JSON output ----
 
     static void write(JsonGenerator json, Survey survey) throws IOException {
         json.writeStartObject();

@@ -28,7 +28,7 @@ final class Summary implements DirectoryVisitor {
      * The contents of the manifest.
      *
      * @param bootCount the number of times the storage was opened
-     * @param durable a journal position below which everything was durable
+     * @param durable a journal position below which all records were durable
      * @param segments the files of the journal
      */
     record Listed(long bootCount, long durable, List<String> segments) {}

@@ -13,20 +13,20 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How each member is. They are asked at their own addresses, and at those that were typed, in case this machine reaches
- * them through a tunnel.
+ * The status of each member. Members are contacted at their own addresses and also at the addresses that the user
+ * specified, in case this machine reaches them through a tunnel.
  *
- * @param list who the members are
- * @param answers what came of each, by ids
+ * @param list the membership
+ * @param answers the result for each member, by id
  */
 record Survey(MemberList list, SortedMap<Integer, Answer> answers) {
 
     /**
-     * What came of a member.
+     * The result for one member.
      *
-     * @param address where it has answered, or should have
-     * @param status how it is; null if it has not answered
-     * @param trouble why not, else empty
+     * @param address the address at which the member responded, or was expected to respond
+     * @param status the member's status; null if it did not respond
+     * @param trouble the reason why there is no status; empty if there is a status
      */
     record Answer(String address, @Nullable NodeStatus status, String trouble) {}
 
@@ -48,14 +48,14 @@ record Survey(MemberList list, SortedMap<Integer, Answer> answers) {
                 found.settled());
     }
 
-    /** {@return the statuses of the members that answered} */
+    /** {@return the statuses of the members that responded} */
     List<NodeStatus> statuses() {
         return answers.values().stream()
                 .flatMap(answer -> Stream.ofNullable(answer.status()))
                 .toList();
     }
 
-    /** {@return whether each member answers, does its work, and reaches all others} */
+    /** {@return whether every member responds, is ready, is not rebuilding, and can reach all other members} */
     boolean isWhole() {
         return answers.values().stream()
                 .map(Answer::status)
@@ -65,7 +65,7 @@ record Survey(MemberList list, SortedMap<Integer, Answer> answers) {
                         && unreached(status).isEmpty());
     }
 
-    /** {@return the other members that one does not reach} */
+    /** {@return the other members that this member cannot reach} */
     Set<Integer> unreached(NodeStatus status) {
         Set<Integer> unreached = new TreeSet<>(list.members());
         unreached.remove(status.node());
@@ -73,23 +73,26 @@ record Survey(MemberList list, SortedMap<Integer, Answer> answers) {
         return unreached;
     }
 
-    /** {@return what came of a member; {@link CommandFailed} if there is none with this id} */
+    /** {@return the result for a member} Throws {@link CommandFailed} if no member has this id. */
     Answer answer(int member) {
         Answer answer = answers.get(member);
         if (answer == null) {
             throw new CommandFailed(
-                    CommandFailed.FAILED, "node " + member + " is no member; the members are " + list.members());
+                    CommandFailed.FAILED, "node " + member + " is not a member; the members are " + list.members());
         }
         return answer;
     }
 
-    /** {@return where a member has answered; {@link CommandFailed} if it has not, or if there is none with this id} */
+    /**
+     * {@return the address at which a member responded} Throws {@link CommandFailed} if the member did not respond or
+     * no member has this id.
+     */
     String reached(int member) {
         Answer answer = answer(member);
         if (answer.status() == null) {
             throw new CommandFailed(
                     CommandFailed.UNAVAILABLE,
-                    "member " + member + " at " + answer.address() + " does not answer: " + answer.trouble());
+                    "member " + member + " at " + answer.address() + " does not respond: " + answer.trouble());
         }
         return answer.address();
     }

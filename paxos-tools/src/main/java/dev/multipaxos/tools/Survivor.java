@@ -35,7 +35,7 @@ final class Survivor implements DirectoryVisitor {
     private long storageId;
     private long snapshotSlot;
     private SlotRanges readable = SlotRanges.EMPTY;
-    private final Map<Integer, Long> peers = new HashMap<>(); // the pinned storage id of each peer
+    private final Map<Integer, Long> peers = new HashMap<>(); // The pinned storage id of each peer.
 
     private Survivor(Path directory) {
         this.directory = directory;
@@ -44,13 +44,13 @@ final class Survivor implements DirectoryVisitor {
     static Survivor in(Path directory, @Nullable StorageKeys keys) throws IOException {
         FileSystemDisk disk = new FileSystemDisk(directory);
         if (FileStorage.isInUse(disk)) {
-            throw new CommandFailed(CommandFailed.USAGE, directory + " is used by a node: stop it first");
+            throw new CommandFailed(CommandFailed.USAGE, directory + " is in use by a node: stop the node first");
         }
         Survivor survivor = new Survivor(directory);
         boolean isStorage =
                 keys == null ? FileStorage.inspect(disk, survivor) : FileStorage.inspect(disk, keys, survivor);
         if (!isStorage || survivor.founding == null) {
-            throw new CommandFailed(CommandFailed.USAGE, directory + " is not the directory of a storage");
+            throw new CommandFailed(CommandFailed.USAGE, directory + " is not a storage directory");
         }
         return survivor;
     }
@@ -101,7 +101,7 @@ final class Survivor implements DirectoryVisitor {
             String file, long offset, int group, int kind, long slotFrom, long slotTo, int bodyBytes, String keyId) {
         throw new CommandFailed(
                 CommandFailed.USAGE,
-                directory + " is encrypted with key '" + keyId + "': name the file that has it with --keys");
+                directory + " is encrypted with key '" + keyId + "': specify the key file with --keys");
     }
 
     private void saw(long slot, Value value) {

@@ -11,7 +11,8 @@ import picocli.CommandLine.Parameters;
         name = "transfer",
         sortOptions = false,
         abbreviateSynopsis = true,
-        description = "Has another member lead, for instance before work on the leader's machine.",
+        description =
+                "Transfers leadership to another member, for example before maintenance on the leader's" + " machine.",
         footer = {"", "Example: ${ROOT-COMMAND-NAME} transfer 2 --at db1:7001,db2:7001"})
 @SuppressWarnings({"UnusedVariable", "NullAway.Init", "FieldMayBeFinal"}) // picocli sets the fields
 final class TransferCommand implements Callable<Integer> {
@@ -19,7 +20,7 @@ final class TransferCommand implements Callable<Integer> {
     @Parameters(
             arity = "0..1",
             paramLabel = "MEMBER",
-            description = "the id of the member that shall lead; else the one that has the most of the log")
+            description = "the id of the new leader; the default is the most up-to-date member")
     private int member = 0;
 
     @Mixin
@@ -28,7 +29,7 @@ final class TransferCommand implements Callable<Integer> {
     @Mixin
     private Output output;
 
-    /** Made by picocli. */
+    /** Instantiated by picocli. */
     TransferCommand() {}
 
     @Override
@@ -45,7 +46,7 @@ final class TransferCommand implements Callable<Integer> {
                 json.writeEndObject();
             });
         } else {
-            output.line("member " + leader + " leads");
+            output.line("member " + leader + " is the leader");
         }
         return 0;
     }

@@ -9,9 +9,8 @@ import picocli.CommandLine.Option;
 /** {@code paxos verify}. */
 @Command(
         name = "verify",
-        description =
-                "Reads all of a storage directory, a backup file or a directory of backups, and reports what is damaged or"
-                        + " missing; exit code 1 then.",
+        description = "Verifies a storage directory, a backup file or a directory of backups. Reports damaged or"
+                + " missing data, with exit code 1.",
         footer = {
             "",
             "Example: ${ROOT-COMMAND-NAME} verify /var/lib/paxos",
@@ -24,7 +23,7 @@ final class VerifyCommand extends DirectoryCommand {
             description = "for backups, with --keys: report files that are not encrypted")
     private boolean requireEncryption;
 
-    /** Made by picocli. */
+    /** Instantiated by picocli. */
     VerifyCommand() {}
 
     @Override
@@ -60,7 +59,8 @@ final class VerifyCommand extends DirectoryCommand {
             summary.damage().forEach(out::println);
             if (summary.tail() > 0) {
                 out.println("a write of " + summary.tail()
-                        + " bytes at the end was not finished; nobody was told of it, and the next start removes it");
+                        + " bytes at the end was not finished; it was never acknowledged, and the next start"
+                        + " removes it");
             }
             out.println((whole ? "whole: " : "DAMAGED: ") + summary.segments().size() + " segments, "
                     + summary.batches() + " batches, " + summary.records() + " records, "
