@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 
-/** What must hold once the clients are gone. Used by one thread. */
+/** Checks the invariants after the clients have exited. Used by one thread. */
 final class Audit {
     private final Ranges client;
     private final Patience patience;
@@ -22,15 +22,15 @@ final class Audit {
         this.out = out;
     }
 
-    /** Prints what holds. {@return what is wrong} */
+    /** Prints the checks that pass, and returns the violations. */
     List<String> run(Books books, Tally tally) throws InterruptedException {
         List<String> wrong = new ArrayList<>();
-        awaitRest(); // first: a transaction that meets what a dead client holds would clear it away
+        awaitRest(); // Check this first, because a transaction would clean up any keys that a dead client still holds.
         Books.Closing closing = patience.get("the total by a transaction", () -> Optional.of(books.closing()));
         if (closing.total().addsUp()) {
             out.println("the total by a transaction: " + closing.total());
         } else {
-            wrong.add("a transaction has the total " + closing.total());
+            wrong.add("a transaction read the total " + closing.total());
         }
         List<String> differences = tally.differences(closing.counters());
         wrong.addAll(differences);
@@ -39,8 +39,8 @@ final class Audit {
                     closing.counters().values().stream().mapToLong(one -> one).sum();
             out.printf(
                     Locale.ROOT,
-                    "%,d transfers were acknowledged, and each is there once; without effect: %d%n"
-                            + "open at a kill: %d; outcome unknown: %d; of those, in the books: %d%n",
+                    "%,d transfers were acknowledged, and each is there once; without effect: %d%nin flight"
+                            + " at a kill: %d; outcome unknown: %d; of those, committed: %d%n",
                     tally.count(Step.ACKNOWLEDGED),
                     tally.count(Step.FAILED),
                     tally.open(),
@@ -50,24 +50,25 @@ final class Audit {
         if (Books.splits(ranges) > 0) {
             out.printf(
                     Locale.ROOT,
-                    "the accounts have split by themselves into %d ranges; that of the hot one begins at \"%s\"%n",
+                    "the accounts have split automatically into %d ranges; the hot account's range begins"
+                            + " at \"%s\"%n",
                     Books.splits(ranges) + 1,
                     Books.hotRange(ranges).start());
         } else {
-            wrong.add("the accounts are in one range");
+            wrong.add("the accounts are still in one range");
         }
         return wrong;
     }
 
     private void awaitRest() throws InterruptedException {
         try {
-            patience.await("all ranges to answer, with nothing held, decided or splitting", () -> {
+            patience.await("all ranges to respond, with no held keys, pending decisions or splits", () -> {
                 ranges = client.status();
                 return ranges.stream().allMatch(Audit::rests);
             });
-            out.println("nothing is held or left decided in any of the " + ranges.size() + " ranges");
+            out.println("no held keys or pending decisions remain in any of the " + ranges.size() + " ranges");
         } catch (Wrong e) {
-            throw new Wrong(e.getMessage() + "; not at rest: "
+            throw new Wrong(e.getMessage() + "; ranges that are not idle: "
                     + ranges.stream().filter(range -> !rests(range)).toList());
         }
     }

@@ -29,35 +29,37 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** Three servers, a load, a killed leader, and a check that nothing was lost and nothing came twice. */
+/** Runs three servers under load, kills and replaces the leader, and checks that no write was lost or applied twice. */
 @Command(
         name = "demo",
-        description =
-                "Runs three servers on this machine, loads text, kills the leader in the middle, puts a new server"
-                        + " in its place, and checks that every acknowledged write is on all three, once.",
+        description = "Runs three servers on this machine, writes text to them, kills the leader halfway through,"
+                + " replaces it with a new server, and checks that every acknowledged write was applied"
+                + " exactly once on all three.",
         sortOptions = false)
-@SuppressWarnings("NullAway.Init") // picocli fills the fields
+@SuppressWarnings("NullAway.Init") // picocli sets the fields.
 public final class Demo implements Callable<Integer> {
     private static final long PATIENCE_NANOS = Duration.ofMinutes(2).toNanos();
     private static final Duration WRITE_DEADLINE = Duration.ofSeconds(30);
     private static final long POLL_MILLIS = 20;
-    /** The clients go on until the new server has its place, however long that takes. */
+    /**
+     * The maximum number of extra writes. The clients keep writing until the new server has replaced the killed one.
+     */
     private static final int MORE_WRITES_MAX = 5_000_000;
 
     @Option(
             names = "--writes",
             defaultValue = "60000",
-            description = "How many writes at least; they go on until the new server has its place"
+            description = "The minimum number of writes. Writing continues until the killed server is replaced"
                     + " (default: ${DEFAULT-VALUE}).")
     private int writes;
 
-    @Option(names = "--clients", defaultValue = "4", description = "How many clients (default: ${DEFAULT-VALUE}).")
+    @Option(names = "--clients", defaultValue = "4", description = "The number of clients (default: ${DEFAULT-VALUE}).")
     private int clients;
 
     @Option(
             names = "--outstanding",
             defaultValue = "128",
-            description = "How many writes each client has open at once (default: ${DEFAULT-VALUE}).")
+            description = "The number of outstanding writes per client (default: ${DEFAULT-VALUE}).")
     private int outstanding;
 
     @Option(
@@ -74,14 +76,14 @@ public final class Demo implements Callable<Integer> {
 
     @Option(
             names = "--stay",
-            description =
-                    "Let the servers go on afterwards, with a few writes a second, so that their live page can be watched.")
+            description = "Keep the servers running afterwards, with a few writes per second, so that you can"
+                    + " watch their live page.")
     private boolean stay;
 
     @Spec
     private CommandSpec spec;
 
-    /** What happened around the kill. */
+    /** The leaders before and after the kill, and the longest gap between acknowledgements. */
     private record Failover(int before, int after, long gapMillis) {}
 
     @Override
@@ -96,7 +98,7 @@ public final class Demo implements Callable<Integer> {
         Path directory = DataDirectory.make(dir, "kv-demo-");
 
         DemoCluster cluster = new DemoCluster(directory);
-        Thread cleaner = new Thread(cluster::close, "kv-demo-cleaner"); // also at Ctrl-C
+        Thread cleaner = new Thread(cluster::close, "kv-demo-cleaner"); // Also runs on Ctrl-C.
         Runtime.getRuntime().addShutdownHook(cleaner);
         boolean verified = false;
         try (cluster;
@@ -111,7 +113,8 @@ public final class Demo implements Callable<Integer> {
             cluster.start();
             verified = run(out, workload, cluster, survey);
             if (stay) {
-                out.println("The servers go on, with five writes a second, until you press Enter: " + page.address());
+                out.println("The servers keep running, with five writes per second, until you press Enter: "
+                        + page.address());
                 SlowWrites.untilEnter(cluster.addresses().values());
             }
         } finally {
@@ -150,10 +153,10 @@ public final class Demo implements Callable<Integer> {
 
     private boolean run(PrintWriter out, TextWorkload workload, DemoCluster cluster, Survey survey)
             throws InterruptedException {
-        int first = await("the servers have a leader", cluster, () -> leader(survey));
+        int first = await("the servers elected a leader", cluster, () -> leader(survey));
         out.printf(
                 Locale.ROOT,
-                "Server %d leads. %d clients write %,d times or more: lines of %,d files, %,d of them in a round%n",
+                "Server %d leads. %d clients send at least %,d writes, cycling through %,d files with %,d" + " lines%n",
                 first,
                 clients,
                 writes,
@@ -179,7 +182,7 @@ public final class Demo implements Callable<Integer> {
             written = workload.withSize(load.begun());
         }
         double seconds = (System.nanoTime() - begun) / 1e9;
-        progress.say("All writes have ended; waiting until all three servers have executed them");
+        progress.say("All writes have completed; waiting until all three servers have executed them");
         List<String> problems = new ArrayList<>();
         List<KvAnswer.ServerStatus> statuses = verify(written, ledger, cluster, survey, problems);
 
@@ -193,10 +196,10 @@ public final class Demo implements Callable<Integer> {
                 meter.latencyMillis(50),
                 meter.latencyMillis(99),
                 meter.latencyMillis(100));
-        line(out, "gap", "%d ms without an answer when the leader was killed", failover.gapMillis());
+        line(out, "gap", "%d ms without a response when the leader was killed", failover.gapMillis());
         line(out, "leader", "server %d before, server %d after", failover.before(), failover.after());
         line(out, "replaced", "%s", replacement);
-        line(out, "", "%d ms without an answer meanwhile, at most", replacementGapMillis);
+        line(out, "", "at most %d ms without a response during the replacement", replacementGapMillis);
         for (KvAnswer.ServerStatus status : statuses) {
             line(
                     out,
@@ -225,19 +228,22 @@ public final class Demo implements Callable<Integer> {
     private static Failover failOver(
             Progress progress, Ledger ledger, Load load, Meter meter, DemoCluster cluster, Survey survey)
             throws InterruptedException {
-        int before = await("a leader can be killed", cluster, () -> leader(survey));
+        int before = await("a leader was found to kill", cluster, () -> leader(survey));
         int acknowledged = ledger.acknowledged();
         meter.watchForGap();
         cluster.kill(before);
         progress.say(String.format(
                 Locale.ROOT, "Killed server %d, the leader, with SIGKILL after %,d writes", before, acknowledged));
-        int after = await("the others have a leader", null, () -> leader(survey).filter(now -> now != before));
+        int after = await(
+                "the remaining servers elected a leader",
+                null,
+                () -> leader(survey).filter(now -> now != before));
         progress.say("Server " + after + " leads");
         showUntil(progress, ledger, load, ledger.acknowledged() + 1);
         return new Failover(before, after, meter.gapNanos() / 1_000_000);
     }
 
-    /** As an operator does whose machine is gone for good, while the clients write. */
+    /** Replaces the dead server while the clients write, as an operator would after permanently losing a machine. */
     private static Replacement replace(int dead, Progress progress, Ledger ledger, DemoCluster cluster)
             throws InterruptedException {
         try (PaxosClient<KvCommand, KvAnswer> client = PaxosClient.builder(KvCodec.commands(), KvCodec.answers())
@@ -277,19 +283,19 @@ public final class Demo implements Callable<Integer> {
             Workload workload, Ledger ledger, DemoCluster cluster, Survey survey, List<String> problems)
             throws InterruptedException {
         List<KvAnswer.ServerStatus> statuses =
-                await("all three servers have executed the same", cluster, () -> agreed(survey));
+                await("all three servers reached the same revision", cluster, () -> agreed(survey));
         for (KvAnswer.ServerStatus status : statuses) {
             int node = status.member().node();
             Survey.Content content =
-                    await("server " + node + " tells its content", cluster, () -> survey.content(node));
+                    await("server " + node + " returned its content", cluster, () -> survey.content(node));
             Verification outcome = Verification.of(workload, ledger, content.items());
             outcome.problems().forEach(problem -> problems.add("server " + node + ": " + problem));
             if (outcome.applied() != content.status().revision()) {
-                problems.add("server " + node + ": " + outcome.applied() + " writes can be seen, and "
+                problems.add("server " + node + ": " + outcome.applied() + " writes are visible, but "
                         + content.status().revision() + " were executed");
             }
             if (content.status().contentHash() != statuses.get(0).contentHash()) {
-                problems.add("server " + node + " holds another content than server "
+                problems.add("the content of server " + node + " differs from that of server "
                         + statuses.get(0).member().node());
             }
         }
@@ -311,7 +317,7 @@ public final class Demo implements Callable<Integer> {
         return leader.isPresent() ? Optional.of(leader.getAsInt()) : Optional.empty();
     }
 
-    /** Asks until there is an answer; gives up after two minutes, or when a server of the cluster ends by itself. */
+    /** Polls until there is a result. Fails after two minutes, or if a server of the cluster exits unexpectedly. */
     private static <T> T await(String what, @Nullable DemoCluster cluster, Supplier<Optional<T>> question)
             throws InterruptedException {
         long begun = System.nanoTime();
@@ -325,7 +331,7 @@ public final class Demo implements Callable<Integer> {
             }
             if (System.nanoTime() - begun > PATIENCE_NANOS) {
                 throw new CommandFailed(
-                        Kv.FAILED, "two minutes have passed before " + what + "; see the servers' logs");
+                        Kv.FAILED, "timed out after two minutes, before " + what + "; see the servers' logs");
             }
             Thread.sleep(POLL_MILLIS);
         }
@@ -335,7 +341,7 @@ public final class Demo implements Callable<Integer> {
         int ended = cluster.ended();
         if (ended != 0) {
             throw new CommandFailed(
-                    Kv.FAILED, "server " + ended + " has ended by itself before " + what + "; see its log");
+                    Kv.FAILED, "server " + ended + " exited unexpectedly before " + what + "; see its log");
         }
     }
 }

@@ -11,8 +11,7 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.stream.Collectors;
 
 /**
- * Three servers in three processes on this machine, each with a directory of its own, and one that may take the place
- * of another.
+ * Three server processes on this machine, each with its own directory, and a spare server that can replace one of them.
  */
 final class DemoCluster implements AutoCloseable {
     static final int SERVERS = 3;
@@ -54,17 +53,17 @@ final class DemoCluster implements AutoCloseable {
         return new ServerProcess(JAVA_OPTIONS, program, directory, directory.resolve("server-" + id + ".log"));
     }
 
-    /** The address of each server, also of the one that may take the place of another. */
+    /** Returns the address of each server, including the spare. */
     NavigableMap<Integer, String> addresses() {
         return addresses;
     }
 
-    /** The address of each server's live page, also of the one that may take the place of another. */
+    /** Returns the address of each server's live page, including the spare's. */
     String[] pages() {
         return pages.values().toArray(String[]::new);
     }
 
-    /** The addresses of the first three. */
+    /** Returns the addresses of the three initial members. */
     List<String> founders() {
         return List.copyOf(addresses.headMap(NEW).values());
     }
@@ -78,14 +77,14 @@ final class DemoCluster implements AutoCloseable {
         processes.values().forEach(ServerProcess::start);
     }
 
-    /** Kills a server, which is not started again. */
+    /** Kills a server permanently. */
     void kill(int id) {
         Objects.requireNonNull(processes.get(id), () -> "there is no server " + id)
                 .kill();
         processes.remove(id);
     }
 
-    /** Starts a server on an empty directory that joins the others. {@return its id} */
+    /** Starts the spare server with an empty directory, to join the others, and returns its id. */
     int startNew() {
         ServerProcess process = describe(
                 NEW,
@@ -98,7 +97,7 @@ final class DemoCluster implements AutoCloseable {
         return NEW;
     }
 
-    /** The first server that has ended, though nobody killed it; 0 if none has. */
+    /** Returns the id of the first server that exited without being killed, or 0 if there is none. */
     int ended() {
         return processes.entrySet().stream()
                 .filter(server -> !server.getValue().isAlive())
@@ -107,7 +106,7 @@ final class DemoCluster implements AutoCloseable {
                 .orElse(0);
     }
 
-    /** Kills what still runs. */
+    /** Kills all servers that are still running. */
     @Override
     public void close() {
         processes.values().forEach(ServerProcess::kill);

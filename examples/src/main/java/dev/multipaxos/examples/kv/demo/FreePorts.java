@@ -6,16 +6,17 @@ import java.net.ServerSocket;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Ports for processes that are about to start. */
+/** Finds free ports for processes that are about to start. */
 public final class FreePorts {
 
     private FreePorts() {}
 
     /**
-     * Finds ports that nobody listens on, on any address of this machine. All are held until all are found, so that they differ.
+     * Finds ports that are free on all addresses of this machine. Each stays bound until all are found, so they are
+     * distinct.
      *
-     * @param count how many
-     * @return the ports; somebody else may take one before it is used
+     * @param count the number of ports
+     * @return the ports; another process may take one before it is used
      */
     public static List<Integer> find(int count) {
         List<ServerSocket> held = new ArrayList<>();

@@ -4,16 +4,16 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 import org.jspecify.annotations.Nullable;
 
-/** What became of each write of a {@link Workload}, as its client saw it. Any thread. */
+/** Records the outcome of each write of a {@link Workload}, as its client observed it. Thread-safe. */
 public final class Ledger {
 
-    /** What became of a write. */
+    /** The outcome of a write. */
     public enum Fate {
-        /** It was not proposed, or is known to have had no effect. */
+        /** The write was not proposed, or is known to have had no effect. */
         NONE,
-        /** It was acknowledged: it must be there, once. */
+        /** The write was acknowledged, so it must have been applied exactly once. */
         ACKNOWLEDGED,
-        /** It may be there, but not twice. */
+        /** The write may have been applied, but at most once. */
         UNKNOWN
     }
 
@@ -22,7 +22,7 @@ public final class Ledger {
     private final AtomicInteger unknown = new AtomicInteger();
 
     /**
-     * Opens a ledger.
+     * Creates an empty ledger.
      *
      * @param size the number of writes
      */
@@ -31,10 +31,10 @@ public final class Ledger {
     }
 
     /**
-     * Notes the end of a write.
+     * Records the outcome of a write.
      *
-     * @param index its number
-     * @param fate how it ended, for good
+     * @param index the write's index
+     * @param fate its final outcome
      */
     void note(int index, Fate fate) {
         fates.set(index, fate);
@@ -44,8 +44,8 @@ public final class Ledger {
     /**
      * Looks up a write.
      *
-     * @param index its number
-     * @return what became of it
+     * @param index the write's index
+     * @return its outcome
      */
     public Fate fate(int index) {
         Fate fate = fates.get(index);
@@ -57,7 +57,7 @@ public final class Ledger {
         return acknowledged.get();
     }
 
-    /** {@return of how many writes the outcome is not known} */
+    /** {@return the number of writes with an unknown outcome} */
     public int unknown() {
         return unknown.get();
     }

@@ -18,8 +18,9 @@ import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Several clients, a thread each, that propose the writes of a {@link Workload} with many outstanding at once. A write that
- * certainly had no effect is proposed again; one that may have had is noted as unknown and left alone.
+ * Runs several clients, each on its own thread, that propose the writes of a {@link Workload} with many outstanding. A
+ * write that definitely had no effect is retried. A write that may have been applied is recorded as unknown and is not
+ * retried.
  */
 public final class Load implements AutoCloseable {
     private static final long PAUSE_NANOS = 1_000_000;
@@ -39,12 +40,12 @@ public final class Load implements AutoCloseable {
      * Starts the clients.
      *
      * @param servers the addresses of the servers
-     * @param workload what to write
-     * @param ledger where to note what became of it
-     * @param meter what measures it
-     * @param count how many clients
-     * @param outstanding how many writes each of them has open at once
-     * @param deadline how long a client tries for one write
+     * @param workload the writes to propose
+     * @param ledger records the outcome of each write
+     * @param meter records the latencies
+     * @param count the number of clients
+     * @param outstanding the maximum number of outstanding writes per client
+     * @param deadline the timeout of one write
      */
     public Load(
             List<String> servers,
@@ -70,7 +71,7 @@ public final class Load implements AutoCloseable {
         threads.forEach(Thread::start);
     }
 
-    /** {@return whether every write has ended, or the load was stopped and nothing is open any more} */
+    /** {@return whether all writes have completed, or the load was stopped and no write is outstanding} */
     public boolean isDone() {
         Throwable cause = failure.get();
         if (cause != null) {
@@ -79,12 +80,12 @@ public final class Load implements AutoCloseable {
         return threads.stream().noneMatch(Thread::isAlive);
     }
 
-    /** {@return how many writes of the workload were begun, the first ones} */
+    /** {@return the number of writes that have been started, which form a prefix of the workload} */
     public int begun() {
         return Math.min(next.get(), workload.size());
     }
 
-    /** Proposes nothing new; what is open goes on until it is answered or its deadline passes. */
+    /** Stops proposing new writes. Outstanding writes continue until they complete or time out. */
     public void stop() {
         stopped = true;
     }
@@ -98,7 +99,7 @@ public final class Load implements AutoCloseable {
                     if (stopped || (open.get() == 0 && again.isEmpty())) {
                         break;
                     }
-                    LockSupport.parkNanos(PAUSE_NANOS); // another client's write may come back to be proposed again
+                    LockSupport.parkNanos(PAUSE_NANOS); // Another client's write may still be queued for a retry.
                     continue;
                 }
                 permits.acquire();
@@ -116,7 +117,7 @@ public final class Load implements AutoCloseable {
         if (stopped) {
             return null;
         }
-        open.incrementAndGet(); // before it leaves the queue, so that nobody thinks that all is done
+        open.incrementAndGet(); // Count the write before dequeuing it, or another client could exit early.
         Integer index = again.poll();
         if (index == null && next.get() < workload.size()) {
             int fresh = next.getAndIncrement();
@@ -143,14 +144,14 @@ public final class Load implements AutoCloseable {
             }
         });
         if (refusedAtOnce) {
-            LockSupport.parkNanos(PAUSE_NANOS); // a queue is full: let it drain
+            LockSupport.parkNanos(PAUSE_NANOS); // A queue is full, so let it drain.
         }
     }
 
     private void note(int index, @Nullable KvAnswer answer, @Nullable Throwable thrown, long nanos) {
         if (thrown == null) {
             if (!(answer instanceof KvAnswer.Written)) {
-                throw new IllegalStateException("write " + index + " was answered with " + answer);
+                throw new IllegalStateException("unexpected response to write " + index + ": " + answer);
             }
             meter.acknowledged(nanos);
             ledger.note(index, Ledger.Fate.ACKNOWLEDGED);
@@ -159,7 +160,7 @@ public final class Load implements AutoCloseable {
         Throwable cause =
                 thrown instanceof CompletionException && thrown.getCause() != null ? thrown.getCause() : thrown;
         if (!(cause instanceof PaxosException known)) {
-            throw new IllegalStateException("write " + index + " failed in no way that is described", cause);
+            throw new IllegalStateException("write " + index + " failed with an undocumented exception", cause);
         }
         if (known.mayHaveBeenApplied()) {
             ledger.note(index, Ledger.Fate.UNKNOWN);
@@ -168,7 +169,7 @@ public final class Load implements AutoCloseable {
         }
     }
 
-    /** Stops, waits a while for what is open, and closes the clients. */
+    /** Stops the load, waits briefly for outstanding writes, and closes the clients. */
     @Override
     public void close() {
         stop();

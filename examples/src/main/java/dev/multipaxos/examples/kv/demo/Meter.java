@@ -2,7 +2,7 @@ package dev.multipaxos.examples.kv.demo;
 
 import org.HdrHistogram.Histogram;
 
-/** Measures what the clients feel: how long a write takes, and how long nobody gets an answer. Any thread. */
+/** Measures write latency, and the longest period in which no client receives an acknowledgement. Thread-safe. */
 public final class Meter {
     private static final long MICROS_MAX = 3_600_000_000L;
 
@@ -11,7 +11,7 @@ public final class Meter {
     private boolean watching;
     private long gapNanos;
 
-    /** Begins to look for the longest time without an acknowledgement, counted from the last one before. */
+    /** Starts tracking the longest gap between acknowledgements. The first gap begins at the latest acknowledgement. */
     public synchronized void watchForGap() {
         watching = true;
         gapNanos = 0;
@@ -32,10 +32,10 @@ public final class Meter {
     }
 
     /**
-     * Asks how long writes took.
+     * Returns a percentile of the write latency.
      *
-     * @param percent the share of writes, in percent, that were at least as fast
-     * @return the time in milliseconds
+     * @param percent the percentile, from 0 to 100
+     * @return the latency in milliseconds
      */
     public synchronized double latencyMillis(double percent) {
         return latencyMicros.getValueAtPercentile(percent) / 1e3;

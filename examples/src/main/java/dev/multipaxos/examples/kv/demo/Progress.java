@@ -3,7 +3,7 @@ package dev.multipaxos.examples.kv.demo;
 import java.io.PrintWriter;
 import java.util.Locale;
 
-/** Shows how far a load is: on a terminal one line that is written again and again, elsewhere a line every second. */
+/** Shows the progress of a load. On a terminal it redraws one line, and otherwise it prints a line every second. */
 final class Progress {
     private static final long TERMINAL_NANOS = 100_000_000;
     private static final long PLAIN_NANOS = 1_000_000_000;
@@ -44,7 +44,7 @@ final class Progress {
         shown = done;
     }
 
-    /** Says something besides. */
+    /** Prints a message on its own line. */
     void say(String text) {
         out.println((terminal ? ERASE_LINE : "") + text);
     }

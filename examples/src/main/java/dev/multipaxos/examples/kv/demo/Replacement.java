@@ -5,7 +5,7 @@ import java.util.EnumMap;
 import java.util.Locale;
 import java.util.Map;
 
-/** Notes how long a change of the members stays in each stage, when somebody looks often. Used by one thread. */
+/** Records how long a membership change spends in each stage. The caller must poll frequently. Not thread-safe. */
 public final class Replacement {
     private final int removed;
     private final int added;
@@ -14,11 +14,11 @@ public final class Replacement {
     private long seenNanos;
 
     /**
-     * Begins when the new server is started.
+     * Starts timing. Call this when the new server is started.
      *
-     * @param removed the dead server
-     * @param added the new one
-     * @param nowNanos the time
+     * @param removed the id of the dead server
+     * @param added the id of the new server
+     * @param nowNanos the current time
      */
     public Replacement(int removed, int added, long nowNanos) {
         this.removed = removed;
@@ -27,10 +27,10 @@ public final class Replacement {
     }
 
     /**
-     * Notes which stage the change is in. What has passed since the last look counts for the stage that was seen then.
+     * Records the current stage. The time since the previous call is attributed to the previous stage.
      *
-     * @param now the stage
-     * @param nowNanos the time
+     * @param now the current stage
+     * @param nowNanos the current time
      */
     public void look(Stage now, long nowNanos) {
         nanos.merge(seen, nowNanos - seenNanos, Long::sum);
@@ -46,7 +46,7 @@ public final class Replacement {
     public String toString() {
         return String.format(
                 Locale.ROOT,
-                "server %d by %d in %.1f s: waiting %.1f s, catching up %.1f s, proposed %.1f s, governing %.1f s",
+                "server %d by %d in %.1f s: waiting %.1f s, catching up %.1f s, proposed %.1f s, settling" + " %.1f s",
                 removed,
                 added,
                 nanos.values().stream().mapToLong(Long::longValue).sum() / 1e9,

@@ -13,8 +13,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A program in a Java process of its own, on the class path of this one, which can be killed and started again. What it prints
- * is added to a file. It is told by the end of its input when this process is gone. Used by one thread at a time.
+ * A child JVM that uses this process's class path and can be killed and restarted. Its output is appended to a file.
+ * Its standard input is closed when this process exits, so the child can exit too. Used by one thread at a time.
  */
 public final class ServerProcess implements AutoCloseable {
     private static final long END_SECONDS_MAX = 30;
@@ -25,12 +25,12 @@ public final class ServerProcess implements AutoCloseable {
     private @Nullable Process process;
 
     /**
-     * Describes a process; {@link #start} makes it.
+     * Configures a process, which {@link #start} launches.
      *
-     * @param javaOptions options for the virtual machine
+     * @param javaOptions the JVM options
      * @param program the class to run and its arguments
-     * @param directory its working directory
-     * @param output where to keep what it prints
+     * @param directory the working directory
+     * @param output the file for the process's output
      */
     public ServerProcess(List<String> javaOptions, List<String> program, Path directory, Path output) {
         command = new ArrayList<>();
@@ -38,22 +38,22 @@ public final class ServerProcess implements AutoCloseable {
         command.addAll(javaOptions);
         command.add("-cp");
         command.add(Stream.of(System.getProperty("java.class.path").split(File.pathSeparator))
-                .map(part -> Path.of(part).toAbsolutePath().toString()) // it runs in another directory
+                .map(part -> Path.of(part).toAbsolutePath().toString()) // The child has another working directory.
                 .collect(Collectors.joining(File.pathSeparator)));
         command.addAll(program);
         this.directory = directory;
         this.output = output;
     }
 
-    /** Starts it, if it is not running. */
+    /** Starts the process, unless it is already running. */
     public void start() {
         startUnder(List.of());
     }
 
     /**
-     * Starts it, if it is not running, by way of another program that becomes it.
+     * Starts the process through a wrapper program that execs it, unless the process is already running.
      *
-     * @param wrapper that program and its arguments, which are followed by the command that it has to run
+     * @param wrapper the wrapper program and its arguments, to which the Java command is appended
      */
     public void startUnder(List<String> wrapper) {
         if (isAlive()) {
@@ -72,17 +72,17 @@ public final class ServerProcess implements AutoCloseable {
         }
     }
 
-    /** {@return whether it is running} */
+    /** {@return whether the process is running} */
     public boolean isAlive() {
         return process != null && process.isAlive();
     }
 
-    /** {@return its process id} */
+    /** {@return the process id} */
     public long pid() {
         return started().pid();
     }
 
-    /** Kills it with SIGKILL, which it cannot notice, and waits for its end. */
+    /** Kills the process with SIGKILL and waits for it to exit. */
     public void kill() {
         if (process != null) {
             process.destroyForcibly();
@@ -90,7 +90,10 @@ public final class ServerProcess implements AutoCloseable {
         }
     }
 
-    /** Ends its input, at which it ends by itself; kills it if it does not. Nothing happens if it does not run. */
+    /**
+     * Closes the process's standard input so that it exits, and kills it after a timeout. Has no effect if the process
+     * is not running.
+     */
     @Override
     public void close() {
         if (process == null) {
@@ -102,7 +105,7 @@ public final class ServerProcess implements AutoCloseable {
                 return;
             }
         } catch (IOException e) {
-            // its end of the pipe is gone, and so is it, or soon
+            // The pipe is broken, so the process has exited or is about to.
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
@@ -110,7 +113,7 @@ public final class ServerProcess implements AutoCloseable {
     }
 
     /**
-     * Sends it a signal.
+     * Sends a signal to the process.
      *
      * @param name the signal, such as {@code STOP}
      */
@@ -126,17 +129,17 @@ public final class ServerProcess implements AutoCloseable {
             throw new UncheckedIOException("cannot run kill", e);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new IllegalStateException("interrupted while a signal was sent", e);
+            throw new IllegalStateException("interrupted while sending a signal", e);
         }
     }
 
-    /** {@return what it exited with; waits for its end} */
+    /** {@return the exit code, after waiting for the process to exit} */
     public int exitCode() {
         awaitEnd();
         return started().exitValue();
     }
 
-    /** {@return what it printed so far, in all its lives} */
+    /** {@return the output so far, across all restarts} */
     public String output() {
         try {
             return Files.exists(output) ? Files.readString(output) : "";
@@ -156,7 +159,7 @@ public final class ServerProcess implements AutoCloseable {
         try {
             if (!started().waitFor(END_SECONDS_MAX, TimeUnit.SECONDS)) {
                 throw new IllegalStateException(
-                        "process " + pid() + " has not ended after " + END_SECONDS_MAX + " s; see " + output);
+                        "process " + pid() + " did not exit within " + END_SECONDS_MAX + " s; see " + output);
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

@@ -21,17 +21,17 @@ import java.util.concurrent.CompletionException;
 import java.util.function.IntPredicate;
 
 /**
- * Asks each server for itself what it holds: its own state, however old, and not what the leader would say. Any thread may ask;
- * all but {@link #close} wait for answers.
+ * Queries each server's local state, which may be stale, instead of the leader's. Thread-safe. All methods except
+ * {@link #close} block until the servers respond.
  */
 public final class Survey implements AutoCloseable {
     private static final Duration PATIENCE = Duration.ofSeconds(2);
 
     /**
-     * Everything that one server holds.
+     * The full content of one server.
      *
-     * @param status the server and its hash
-     * @param items what it holds, by key
+     * @param status the server's status and content hash
+     * @param items the entries, by key
      */
     public record Content(KvAnswer.ServerStatus status, NavigableMap<String, KvAnswer.Item> items) {}
 
@@ -40,10 +40,10 @@ public final class Survey implements AutoCloseable {
     private final Map<Integer, PaxosClient<KvCommand, KvAnswer>> clients = new HashMap<>();
 
     /**
-     * Gets ready to ask.
+     * Creates a survey of the given servers.
      *
-     * @param servers the address of each, by node id
-     * @param isRunning tells whether it makes sense to ask a server: one that is dead is not waited for
+     * @param servers the address of each server, by node id
+     * @param isRunning tests whether a server is running, to avoid waiting for a dead one
      */
     public Survey(Map<Integer, String> servers, IntPredicate isRunning) {
         this.servers = new TreeMap<>(servers);
@@ -51,16 +51,16 @@ public final class Survey implements AutoCloseable {
     }
 
     /**
-     * Asks one server.
+     * Queries one server's status.
      *
-     * @param node which
-     * @return what it says; empty if it does not answer in time
+     * @param node the server's id
+     * @return the status, or empty if the server does not respond in time
      */
     public Optional<KvAnswer.ServerStatus> status(int node) {
         return await(node, ask(node, new KvCommand.Status())).map(KvAnswer.ServerStatus.class::cast);
     }
 
-    /** {@return what all servers say that answer, ascending; all are asked at once} */
+    /** {@return the statuses of the servers that respond, in id order; the servers are queried concurrently} */
     public List<KvAnswer.ServerStatus> statuses() {
         Map<Integer, CompletableFuture<KvAnswer>> asked = new TreeMap<>();
         servers.keySet().forEach(node -> asked.put(node, ask(node, new KvCommand.Status())));
@@ -70,7 +70,7 @@ public final class Survey implements AutoCloseable {
         return answers;
     }
 
-    /** {@return the server that leads, and that another server takes for the leader too; empty if there is none now} */
+    /** {@return the server that claims leadership and that another server also reports as leader, or empty if none} */
     public OptionalInt leader() {
         List<KvAnswer.ServerStatus> answers = statuses();
         return answers.stream()
@@ -84,10 +84,10 @@ public final class Survey implements AutoCloseable {
     }
 
     /**
-     * Fetches everything that a server holds. Makes sense when nothing is written meanwhile.
+     * Fetches a server's full content. Use this only while there are no writes.
      *
-     * @param node which
-     * @return its content; empty if it does not answer, or its content changed meanwhile
+     * @param node the server's id
+     * @return the content, or empty if the server does not respond or its content changed during the scan
      */
     public Optional<Content> content(int node) {
         NavigableMap<String, KvAnswer.Item> items = new TreeMap<>();
@@ -113,7 +113,7 @@ public final class Survey implements AutoCloseable {
     private CompletableFuture<KvAnswer> ask(int node, KvCommand query) {
         if (!isRunning.test(node)) {
             forget(node);
-            return CompletableFuture.failedFuture(new PaxosException.Unavailable("server " + node + " does not run"));
+            return CompletableFuture.failedFuture(new PaxosException.Unavailable("server " + node + " is not running"));
         }
         return client(node).read(Consistency.LOCAL, query);
     }
@@ -121,7 +121,7 @@ public final class Survey implements AutoCloseable {
     private synchronized PaxosClient<KvCommand, KvAnswer> client(int node) {
         String address = servers.get(node);
         if (address == null) {
-            throw new IllegalArgumentException("server " + node + " is none of " + servers.keySet());
+            throw new IllegalArgumentException("server " + node + " is not one of " + servers.keySet());
         }
         return clients.computeIfAbsent(
                 node,
@@ -143,7 +143,7 @@ public final class Survey implements AutoCloseable {
             KvAnswer answer = future.join();
             if (answer instanceof KvAnswer.ServerStatus status
                     && status.member().node() != node) {
-                forget(node); // the client was told who leads, and went there: another one begins at the right server
+                forget(node); // The client was redirected to the leader. A new client starts at the intended server.
                 return Optional.empty();
             }
             return Optional.of(answer);

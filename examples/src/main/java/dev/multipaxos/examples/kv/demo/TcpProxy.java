@@ -11,8 +11,8 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Passes TCP connections on, until it is cut: then it goes silent, as a broken network does, with everything that was sent held
- * back. Healed, it closes the connections that it held, and passes new ones on.
+ * A TCP proxy that can simulate a network partition. While it is cut, it silently holds back all traffic. When it is
+ * healed, it closes the existing connections and forwards new ones.
  */
 public final class TcpProxy implements AutoCloseable {
     private static final int BUFFER_BYTES = 64 << 10;
@@ -24,10 +24,10 @@ public final class TcpProxy implements AutoCloseable {
     private volatile boolean closed;
 
     /**
-     * Listens.
+     * Starts listening.
      *
-     * @param from where
-     * @param target where connections lead
+     * @param from the address to listen on
+     * @param target the address to forward connections to
      */
     public TcpProxy(InetSocketAddress from, InetSocketAddress target) {
         this.target = target;
@@ -41,12 +41,12 @@ public final class TcpProxy implements AutoCloseable {
         daemon(this::accept);
     }
 
-    /** Holds back everything from now on. */
+    /** Holds back all traffic until {@link #heal} is called. */
     public synchronized void cut() {
         cut = true;
     }
 
-    /** Passes on again; the connections that there were are closed. */
+    /** Resumes forwarding, and closes the existing connections. */
     public synchronized void heal() {
         cut = false;
         sockets.forEach(TcpProxy::closeQuietly);
@@ -82,7 +82,7 @@ public final class TcpProxy implements AutoCloseable {
             incoming.setTcpNoDelay(true);
             outgoing.setTcpNoDelay(true);
         } catch (IOException | InterruptedException e) {
-            end(incoming, outgoing); // the server is away: so is this connection
+            end(incoming, outgoing); // The server is down, so close the client's connection too.
             return;
         }
         daemon(() -> pass(incoming, outgoing));
@@ -98,9 +98,9 @@ public final class TcpProxy implements AutoCloseable {
                 awaitPassage();
                 out.write(buffer, 0, count);
             }
-            awaitPassage(); // not even the end of a connection gets through a cut
+            awaitPassage(); // A cut also holds back the end of the stream.
         } catch (IOException | InterruptedException e) {
-            // either side has hung up, or the proxy is closed: the same for both
+            // One side has disconnected, or the proxy is closed. In either case, close both sockets.
         }
         end(from, to);
     }
@@ -116,7 +116,7 @@ public final class TcpProxy implements AutoCloseable {
         try {
             socket.close();
         } catch (IOException e) {
-            // it is of no use any more, closed or not
+            // The socket is no longer used, so the failure does not matter.
         }
     }
 

@@ -15,8 +15,8 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Writes the lines of real text: four puts of a line under its place, {@code round/file:line}, then an append of a word of its
- * own to a list that many share. When the text is over it begins again, in the next round.
+ * A workload from real text. It alternates four puts, each of one line under the key {@code round/file:line}, with one
+ * append of a unique word to a shared list. At the end of the text, it starts over with the next round.
  */
 final class TextWorkload implements Workload {
     private static final Set<String> ENDINGS =
@@ -37,7 +37,10 @@ final class TextWorkload implements Workload {
         this.lines = lines;
     }
 
-    /** Reads a file, or all text files under a directory, without hidden ones, {@code target}, and what is not UTF-8. */
+    /**
+     * Reads a file, or all text files under a directory. Skips hidden directories, {@code target} and files that are
+     * not UTF-8.
+     */
     static TextWorkload of(Path source, int size) throws IOException {
         List<Path> found = textFiles(source);
         List<Line> lines = new ArrayList<>();
@@ -56,7 +59,7 @@ final class TextWorkload implements Workload {
             }
         }
         if (lines.isEmpty()) {
-            throw new IOException("there is no text in " + source + ": name another with --file");
+            throw new IOException("there is no text in " + source + "; choose another path with --file");
         }
         return new TextWorkload(size, found.size() - skipped, lines);
     }
@@ -99,7 +102,7 @@ final class TextWorkload implements Workload {
         }
     }
 
-    /** {@return the same writes, but so many} */
+    /** {@return the same workload with a different number of writes} */
     TextWorkload withSize(int other) {
         return new TextWorkload(other, files, lines);
     }

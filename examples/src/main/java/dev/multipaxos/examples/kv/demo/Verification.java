@@ -11,8 +11,8 @@ import java.util.NavigableMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Compares what a server holds with what the clients were told: every acknowledged write is there, none is there twice, and
- * nothing is there that nobody wrote.
+ * Compares a server's content with the outcomes that the clients observed. Every acknowledged write must be present, no
+ * write may be present twice, and all content must come from a client's write.
  */
 public final class Verification {
     private static final int PROBLEMS_TOLD_MAX = 20;
@@ -24,12 +24,12 @@ public final class Verification {
     private Verification() {}
 
     /**
-     * Compares.
+     * Runs the comparison.
      *
      * @param workload the writes
-     * @param ledger what became of them
-     * @param items what the server holds
-     * @return the outcome
+     * @param ledger the outcomes of the writes
+     * @param items the server's content
+     * @return the result
      */
     public static Verification of(Workload workload, Ledger ledger, NavigableMap<String, KvAnswer.Item> items) {
         Verification outcome = new Verification();
@@ -48,34 +48,35 @@ public final class Verification {
             }
         }
         appended.forEach((key, words) -> words.keySet()
-                .forEach(word -> outcome.problem("'" + key + "' holds '" + word + "', which nobody appended")));
-        left.keySet().forEach(key -> outcome.problem("'" + key + "' is there, which nobody wrote"));
+                .forEach(word -> outcome.problem("'" + key + "' holds '" + word + "', which no client appended")));
+        left.keySet().forEach(key -> outcome.problem("'" + key + "' exists, but no client wrote it"));
         return outcome;
     }
 
     private void checkPut(KvCommand.Put put, Fate fate, @Nullable String value) {
         if (value == null) {
             if (fate == Fate.ACKNOWLEDGED) {
-                problem("'" + put.key() + "' was acknowledged, and is lost");
+                problem("'" + put.key() + "' was acknowledged but is lost");
             }
             return;
         }
         applied++;
         if (fate == Fate.NONE) {
-            problem("'" + put.key() + "' is there, though it was said to have had no effect");
+            problem("'" + put.key() + "' exists, although its write was reported to have had no effect");
         }
         if (!value.equals(put.value())) {
-            problem("'" + put.key() + "' is '" + value + "', and '" + put.value() + "' was written");
+            problem("'" + put.key() + "' is '" + value + "', but '" + put.value() + "' was written");
         }
     }
 
     private void checkAppend(KvCommand.Append append, Fate fate, int times) {
         applied += times;
         if (times == 0 && fate == Fate.ACKNOWLEDGED) {
-            problem("'" + append.value() + "' was acknowledged, and is lost from '" + append.key() + "'");
+            problem("'" + append.value() + "' was acknowledged but is lost from '" + append.key() + "'");
         }
         if (times > 0 && fate == Fate.NONE) {
-            problem("'" + append.value() + "' is in '" + append.key() + "', though it was said to have had no effect");
+            problem("'" + append.value() + "' is in '" + append.key()
+                    + "', although its write was reported to have had no effect");
         }
         if (times > 1) {
             problem("'" + append.value() + "' is " + times + " times in '" + append.key()
@@ -104,12 +105,15 @@ public final class Verification {
         }
     }
 
-    /** {@return what is wrong, the first of it; empty if all is well} */
+    /** {@return the first problems that were found, or an empty list if there are none} */
     public List<String> problems() {
         return List.copyOf(problems);
     }
 
-    /** {@return how often writes of the workload took effect: the revision, if there were no other writes and none came twice} */
+    /**
+     * {@return how many times the workload's writes took effect} This equals the store's revision if there were no
+     * other writes and no write was applied twice.
+     */
     public long applied() {
         return applied;
     }

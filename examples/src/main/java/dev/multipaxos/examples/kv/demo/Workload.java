@@ -3,18 +3,18 @@ package dev.multipaxos.examples.kv.demo;
 import dev.multipaxos.examples.kv.KvCommand;
 
 /**
- * Numbered writes whose traces can be told apart afterwards: each is a put on a key of its own, or an append of a word of its
- * own, with a blank at its end. Called from any thread.
+ * A sequence of numbered writes whose effects can be distinguished afterwards. Each is either a put to a unique key or
+ * an append of a unique word that ends with a space. Implementations must be thread-safe.
  */
 public interface Workload {
 
-    /** {@return how many writes there are} */
+    /** {@return the number of writes} */
     int size();
 
     /**
-     * Makes a write.
+     * Returns a write.
      *
-     * @param index its number, from 0; the same number makes the same write
+     * @param index the write's index, from 0; the same index always gives the same write
      * @return a {@link KvCommand.Put} or a {@link KvCommand.Append}
      */
     KvCommand.Write write(int index);

@@ -1,4 +1,4 @@
-/** The key-value store put to the test: three processes, a load, a killed leader, a check. */
+/** A failover demo of the key-value store. It loads three server processes, kills the leader and verifies the data. */
 @NullMarked
 package dev.multipaxos.examples.kv.demo;
 

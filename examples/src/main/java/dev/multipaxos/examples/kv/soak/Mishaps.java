@@ -15,8 +15,8 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 
 /**
- * What happens to servers by chance: one is killed and started again, one hangs, one is cut off, and now and then all
- * are killed at once. Otherwise it leaves a majority alone. Used by one thread.
+ * Injects random faults: it kills and restarts a server, freezes one, or partitions one from the others. Occasionally
+ * it kills all servers at once. Apart from that, it always leaves a majority healthy. Used by one thread.
  */
 final class Mishaps {
     private static final long PAUSE_MILLIS_MAX = 3_000;
@@ -24,7 +24,7 @@ final class Mishaps {
     private static final long LASTS_MILLIS_MAX = 5_000;
     private static final int ALL_ONE_IN = 15;
 
-    /** What can happen. */
+    /** The kinds of fault. */
     enum Kind {
         KILLED,
         HUNG,
@@ -40,9 +40,9 @@ final class Mishaps {
     private final SoakCluster cluster;
     private final Survey survey;
     private final Random random;
-    /** What has happened to whom. */
+    /** The active faults, by server id. */
     private final Map<Integer, Mishap> open = new HashMap<>();
-    /** For whom it is over, until they answer again. */
+    /** The servers whose fault has ended but that have not responded yet. */
     private final Set<Integer> recovering = new HashSet<>();
 
     private final Map<Kind, Integer> counts = new EnumMap<>(Kind.class);
@@ -55,7 +55,7 @@ final class Mishaps {
         this.random = random;
     }
 
-    /** Ends what has lasted long enough, and lets something happen to a member if it is time. */
+    /** Ends the faults that have expired, and injects a new fault if one is due. */
     void step(Collection<Integer> members) {
         long now = System.nanoTime();
         List<Integer> over = new ArrayList<>();
@@ -83,7 +83,7 @@ final class Mishaps {
         }
     }
 
-    /** Cuts a server off until it is spared. */
+    /** Partitions a server from the others until {@link #spare} is called. */
     void cutOff(int server) {
         spare(server);
         cluster.cutOff(server);
@@ -113,18 +113,18 @@ final class Mishaps {
         recovering.add(server);
     }
 
-    /** {@return whether a server that does not run was killed here} */
+    /** {@return whether the server is down because of an injected kill} */
     boolean hasKilled(int server) {
         Mishap mishap = open.get(server);
         return mishap != null && mishap.kind() == Kind.KILLED;
     }
 
-    /** Ends everything that lasts. */
+    /** Ends all active faults. */
     void endAll() {
         List.copyOf(open.keySet()).forEach(this::end);
     }
 
-    /** Ends what has happened to one server, if anything has, and lets nothing more happen to it. */
+    /** Ends a server's active fault, if any, and stops tracking its recovery. */
     void spare(int server) {
         end(server);
         recovering.remove(server);
@@ -134,7 +134,7 @@ final class Mishaps {
     public String toString() {
         return String.format(
                 Locale.ROOT,
-                "%d servers killed, %d that hung, %d cut off; %d times all killed at once",
+                "%d servers killed, %d frozen, %d cut off; %d times all killed at once",
                 counts.getOrDefault(Kind.KILLED, 0),
                 counts.getOrDefault(Kind.HUNG, 0),
                 counts.getOrDefault(Kind.CUT_OFF, 0),

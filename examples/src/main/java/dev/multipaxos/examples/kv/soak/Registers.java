@@ -31,18 +31,19 @@ import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Clients that read, write, and compare and set a few keys, one call at a time each. What they saw is checked in
- * rounds, each of which has keys of its own, so that hours of it fit into memory. Used by one thread.
+ * Runs clients that read, write and compare-and-set a few keys, each with one request at a time. Their history is
+ * checked for linearizability in rounds. Each round uses its own keys, so that a run of several hours fits into memory.
+ * Used by one thread.
  */
 final class Registers implements AutoCloseable {
-    /** How the keys begin. */
+    /** The prefix of all register keys. */
     static final String PREFIX = "register/";
 
     private static final int CLIENTS = 5;
     private static final int KEYS = 5;
     private static final Duration DEADLINE = Duration.ofSeconds(4);
     private static final long ROUND_NANOS = TimeUnit.SECONDS.toNanos(5);
-    /** By then every call of the round before has ended, or never will. */
+    /** The number of rounds that stay unchecked. Every request of an older round has completed or never will. */
     private static final int ROUNDS_OPEN = 3;
 
     private static final long PAUSE_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(8);
@@ -74,8 +75,8 @@ final class Registers implements AutoCloseable {
     /**
      * Starts the clients.
      *
-     * @param servers where all servers are, or will be
-     * @param random decides what they do
+     * @param servers the addresses of all current and future servers
+     * @param random the source of the clients' random choices
      */
     Registers(Collection<String> servers, Random random) {
         rounds.add(round);
@@ -94,13 +95,13 @@ final class Registers implements AutoCloseable {
         threads.forEach(Thread::start);
     }
 
-    // ---- what one copy would answer ----
+    // ---- the sequential specification ----
 
     private static String key(KvCommand command) {
         return command instanceof KvCommand.Write write ? write.key() : ((KvCommand.Get) command).key();
     }
 
-    /** The value is empty if there is none. */
+    /** Applies a command to the model of one register. An empty value means that the key is absent. */
     private static Step<String, String> step(String value, KvCommand command) {
         if (command instanceof KvCommand.Put put) {
             return new Step<>(put.value(), WRITTEN);
@@ -122,7 +123,7 @@ final class Registers implements AutoCloseable {
         } else if (answer instanceof KvAnswer.NotFound) {
             return IS;
         }
-        throw new IllegalStateException("a register was answered with " + answer);
+        throw new IllegalStateException("unexpected response to a register operation: " + answer);
     }
 
     // ---- the clients ----
@@ -130,7 +131,7 @@ final class Registers implements AutoCloseable {
     private void run(int id, PaxosClient<KvCommand, KvAnswer> client, Random random) {
         try {
             int before = 0;
-            Map<String, String> seen = new HashMap<>(); // in that round
+            Map<String, String> seen = new HashMap<>(); // The last value seen for each key in this round.
             for (int count = 1; !stopped; count++) {
                 Round now = round;
                 if (now.number() != before) {
@@ -179,11 +180,11 @@ final class Registers implements AutoCloseable {
 
     // ---- the check ----
 
-    /** Begins a new round if it is time, and checks one that is over. */
+    /** Starts a new round when it is due, and checks the oldest round once it is complete. */
     void step() {
         Throwable cause = failure.get();
         if (cause != null) {
-            throw new IllegalStateException("a client of the registers has failed: " + cause.getMessage(), cause);
+            throw new IllegalStateException("a register client failed: " + cause.getMessage(), cause);
         }
         long now = System.nanoTime();
         if (now - roundNanos >= ROUND_NANOS) {
@@ -208,7 +209,7 @@ final class Registers implements AutoCloseable {
         }
     }
 
-    /** Ends the clients, and checks the last rounds. */
+    /** Stops the clients and checks the remaining rounds. */
     void finish() throws InterruptedException {
         stopped = true;
         for (Thread thread : threads) {
@@ -220,7 +221,7 @@ final class Registers implements AutoCloseable {
         }
     }
 
-    /** {@return what no single copy would have answered; empty if all is well} */
+    /** {@return the linearizability violations, or an empty list if there are none} */
     List<String> problems() {
         return problems;
     }

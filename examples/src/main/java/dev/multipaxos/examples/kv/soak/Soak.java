@@ -39,16 +39,17 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
 /**
- * Changes the members under load again and again, while servers die, hang and are cut off, and checks what clients
- * saw.
+ * Repeatedly changes the membership under load while servers are killed, frozen and partitioned, and checks the results
+ * that the clients observed.
  */
 @Command(
         name = "soak",
-        description = "Runs servers on this machine under load, makes of three members five, three and four, kills,"
-                + " freezes and cuts off servers all the time, and checks that nothing acknowledged is lost, that nothing"
-                + " came twice, and that all reads and writes are linearizable. Needs Linux.",
+        description = "Runs servers on this machine under load and changes the membership from three servers to"
+                + " five, three and four, while continually killing, freezing and partitioning servers."
+                + " Checks that no acknowledged write is lost, that no write is applied twice, and that all"
+                + " reads and writes are linearizable. Requires Linux.",
         sortOptions = false)
-@SuppressWarnings("NullAway.Init") // picocli fills the fields
+@SuppressWarnings("NullAway.Init") // picocli sets the fields.
 public final class Soak implements Callable<Integer> {
     private static final int FOUNDERS = 3;
     private static final int SERVERS = 6;
@@ -61,13 +62,17 @@ public final class Soak implements Callable<Integer> {
     private static final long PATIENCE_NANOS = TimeUnit.MINUTES.toNanos(5);
     private static final long STEP_MILLIS = 20;
 
-    @Option(names = "--seconds", defaultValue = "300", description = "How long, at least (default: ${DEFAULT-VALUE}).")
+    @Option(
+            names = "--seconds",
+            defaultValue = "300",
+            description = "The minimum duration (default: ${DEFAULT-VALUE}).")
     private int seconds;
 
     @Option(
             names = "--seed",
             paramLabel = "N",
-            description = "Decides what happens to whom, but not exactly when (default: another one each time).")
+            description = "Determines the faults and their targets, but not their exact timing (default: a new"
+                    + " seed for each run).")
     private @Nullable Long seed;
 
     @Option(names = "--dir", paramLabel = "DIR", description = "Where the servers keep their data (default: target).")
@@ -78,9 +83,9 @@ public final class Soak implements Callable<Integer> {
 
     private final long begunNanos = System.nanoTime();
     private final Set<Integer> members = new TreeSet<>();
-    /** They were started, and are no members yet. */
+    /** The servers that have been started but are not members yet. */
     private final Set<Integer> joining = new TreeSet<>();
-    /** They are being removed, and may know before this process does that they were. */
+    /** The servers that are being removed. They may learn of their removal, and exit, before this process does. */
     private final Set<Integer> leaving = new TreeSet<>();
 
     private PrintWriter out;
@@ -103,7 +108,7 @@ public final class Soak implements Callable<Integer> {
         out.println("Seed " + drawn + "; the data of the servers is in " + directory);
         SoakCluster servers = new SoakCluster(directory, FOUNDERS, SERVERS);
         cluster = servers;
-        Thread cleaner = new Thread(servers::close, "kv-soak-cleaner"); // also at Ctrl-C
+        Thread cleaner = new Thread(servers::close, "kv-soak-cleaner"); // Also runs on Ctrl-C.
         Runtime.getRuntime().addShutdownHook(cleaner);
         List<String> problems;
         try (servers) {
@@ -132,7 +137,7 @@ public final class Soak implements Callable<Integer> {
                         .start()) {
             survey = asking;
             operator = asked;
-            await("the servers have a leader", () -> survey.leader().isPresent());
+            await("the servers elected a leader", () -> survey.leader().isPresent());
             mishaps = new Mishaps(cluster, survey, random);
             try (Registers reading = new Registers(addresses, random);
                     Load load = new Load(
@@ -142,14 +147,14 @@ public final class Soak implements Callable<Integer> {
                 mishaps.endAll();
                 load.stop();
                 registers.finish();
-                await("the last writes have ended", load::isDone);
+                await("the last writes completed", load::isDone);
                 workload = new Appends(load.begun());
             }
             return report(workload, ledger);
         }
     }
 
-    // ---- what happens ----
+    // ---- the scenario ----
 
     private void changeAllTheTime() throws InterruptedException {
         say("The members are " + words(members));
@@ -162,7 +167,7 @@ public final class Soak implements Callable<Integer> {
         liveUntil(PHASES);
     }
 
-    /** Lets things happen until so many parts of the time are over. */
+    /** Injects faults until the given number of phases has elapsed. */
     private void liveUntil(int phases) throws InterruptedException {
         long end = begunNanos + TimeUnit.SECONDS.toNanos(seconds) * phases / PHASES;
         while (System.nanoTime() - end < 0) {
@@ -170,16 +175,16 @@ public final class Soak implements Callable<Integer> {
         }
     }
 
-    /** A moment in the life of the servers. */
+    /** Advances the faults and the register checks by one step, and verifies that no member has exited unexpectedly. */
     private void step() throws InterruptedException {
         mishaps.step(members);
         registers.step();
         for (int id : joining) {
-            cluster.server(id).start(); // it may have found nobody who answered, and given up
+            cluster.server(id).start(); // It may have exited because no seed responded.
         }
         for (int id : members) {
             if (!cluster.isRunning(id) && !mishaps.hasKilled(id) && !leaving.contains(id)) {
-                throw new CommandFailed(Kv.FAILED, "server " + id + " has ended by itself; see its log");
+                throw new CommandFailed(Kv.FAILED, "server " + id + " exited unexpectedly; see its log");
             }
         }
         Thread.sleep(STEP_MILLIS);
@@ -190,7 +195,7 @@ public final class Soak implements Callable<Integer> {
         while (!condition.getAsBoolean()) {
             if (System.nanoTime() - begun > PATIENCE_NANOS) {
                 throw new CommandFailed(
-                        Kv.FAILED, "five minutes have passed before " + what + "; see the servers' logs");
+                        Kv.FAILED, "timed out after five minutes, before " + what + "; see the servers' logs");
             }
             step();
         }
@@ -206,8 +211,8 @@ public final class Soak implements Callable<Integer> {
     }
 
     /**
-     * Removes a member that is cut off, and so goes on as if nothing had happened, and another one, the leader if it
-     * is known.
+     * Removes two members. One is partitioned and therefore does not learn of its removal. The other is the leader, if
+     * a leader is known.
      */
     private void removeTwo() throws InterruptedException {
         List<Integer> all = new ArrayList<>(members);
@@ -216,24 +221,24 @@ public final class Soak implements Callable<Integer> {
         int other =
                 survey.leader().stream().filter(id -> id != away).findFirst().orElse(all.get(1));
         mishaps.cutOff(away);
-        say("Server " + away + " is cut off for long");
+        say("Server " + away + " is cut off until it has been removed");
         leaving.addAll(List.of(away, other));
         change(leaving, Set.of());
         for (int id : List.of(away, other)) {
             mishaps.spare(id);
             for (int life = 1; life <= 2; life++) {
-                cluster.server(id).start(); // as a service does that nobody has disabled
-                stepUntil("server " + id + " knows that it was removed", () -> !cluster.isRunning(id));
+                cluster.server(id).start(); // Restart it, as a service manager would.
+                stepUntil("server " + id + " learned that it was removed", () -> !cluster.isRunning(id));
             }
             if (!cluster.server(id).output().contains("was removed")) {
                 throw new CommandFailed(
-                        Kv.FAILED, "server " + id + " has not stopped because it was removed; see its log");
+                        Kv.FAILED, "server " + id + " stopped without reporting its removal; see its log");
             }
             say("Server " + id + ", which was removed, has stopped by itself, and again after another start");
         }
     }
 
-    /** Asks for a change until it is settled, however often that takes longer than its deadline. */
+    /** Requests a change, and retries it after each failure or timeout until it is settled. */
     private void change(Set<Integer> removed, Set<Integer> added) throws InterruptedException {
         long begun = System.nanoTime();
         Set<Integer> wanted = new TreeSet<>(members);
@@ -242,7 +247,8 @@ public final class Soak implements Callable<Integer> {
         Members asked = operator.members().withDeadline(CHANGE_DEADLINE);
         while (!members.equals(wanted)) {
             MembershipChange change = asked.change(removed, added);
-            stepUntil("the members are " + words(wanted), () -> change.future().isDone());
+            stepUntil(
+                    "the members became " + words(wanted), () -> change.future().isDone());
             try {
                 Set<Integer> now = change.future().join();
                 members.clear();
@@ -251,7 +257,7 @@ public final class Soak implements Callable<Integer> {
                 if (!(e.getCause() instanceof PaxosException told)) {
                     throw e;
                 }
-                say("Asking again: " + told.getMessage());
+                say("Retrying the change: " + told.getMessage());
                 asked = told.mayHaveBeenApplied() ? asked.withId(change.id()) : asked.withId(0);
             }
         }
@@ -262,11 +268,11 @@ public final class Soak implements Callable<Integer> {
                 (System.nanoTime() - begun) / 1e9));
     }
 
-    // ---- what came of it ----
+    // ---- the results ----
 
     private List<String> report(Appends workload, Ledger ledger) throws InterruptedException {
         List<String> problems = new ArrayList<>(registers.problems());
-        await("all members have executed the same", () -> {
+        await("all members reached the same revision", () -> {
             List<KvAnswer.ServerStatus> statuses = survey.statuses();
             return statuses.size() == members.size()
                     && statuses.stream()
@@ -287,14 +293,14 @@ public final class Soak implements Callable<Integer> {
                     .output()
                     .lines()
                     .filter(line -> line.contains(" ERROR "))
-                    .forEach(line -> problems.add("server " + id + " says: " + line));
+                    .forEach(line -> problems.add("server " + id + " logged: " + line));
         }
         if (hashes.size() > 1) {
             problems.add("the members hold different contents");
         }
         out.printf(
                 Locale.ROOT,
-                "%nMishaps: %s%nWrites: %,d acknowledged, %,d of unknown outcome%nRegisters: %s%n",
+                "%nFaults: %s%nWrites: %,d acknowledged, %,d of unknown outcome%nRegisters: %s%n",
                 mishaps,
                 ledger.acknowledged(),
                 ledger.unknown(),
@@ -302,7 +308,8 @@ public final class Soak implements Callable<Integer> {
         if (problems.isEmpty()) {
             out.printf(
                     Locale.ROOT,
-                    "Passed after %d s: nothing acknowledged is lost, nothing came twice, what clients saw is linearizable%n",
+                    "Passed after %d s: no acknowledged write was lost, no write was applied twice, and the"
+                            + " history is linearizable%n",
                     TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - begunNanos));
         }
         return problems;
@@ -310,7 +317,7 @@ public final class Soak implements Callable<Integer> {
 
     private Survey.Content content(int id) throws InterruptedException {
         List<Survey.Content> found = new ArrayList<>();
-        await("server " + id + " tells its content", () -> {
+        await("server " + id + " returned its content", () -> {
             survey.content(id).ifPresent(found::add);
             return !found.isEmpty();
         });
@@ -322,7 +329,7 @@ public final class Soak implements Callable<Integer> {
         while (!condition.getAsBoolean()) {
             if (System.nanoTime() - begun > PATIENCE_NANOS) {
                 throw new CommandFailed(
-                        Kv.FAILED, "five minutes have passed before " + what + "; see the servers' logs");
+                        Kv.FAILED, "timed out after five minutes, before " + what + "; see the servers' logs");
             }
             Thread.sleep(STEP_MILLIS);
         }

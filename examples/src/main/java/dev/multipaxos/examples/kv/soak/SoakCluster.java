@@ -24,14 +24,14 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
- * Servers in processes of their own, which reach each other by ways that can be cut. Each has a hosts file, in which
- * the name of another stands for the way there; clients in this process reach all of them directly, also one that is
- * cut off. Used by one thread, but for {@link #close}.
+ * Server processes that reach each other through proxies, which can be cut. Each server has a hosts file that resolves
+ * the other servers' names to these proxies. Clients in this process connect directly, even to a partitioned server.
+ * Used by one thread, except for {@link #close}.
  */
 final class SoakCluster implements AutoCloseable {
     private static final List<String> JAVA_OPTIONS =
             List.of("-Xms64m", "-Xmx512m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1");
-    /** Small, so that who joins or comes back needs a snapshot. */
+    /** The journal is kept small, so that a joining or restarted server needs a snapshot. */
     private static final List<String> OPTIONS = List.of(
             "--lease", "--segment-mib", "1", "--snapshot-every-mib", "4", "--keep-mib", "0", "--end-with-input");
 
@@ -45,11 +45,11 @@ final class SoakCluster implements AutoCloseable {
     private final Set<Integer> cutOff = new HashSet<>();
 
     /**
-     * Lays the ways. Must come before anything in this process looks up a name.
+     * Starts the proxies and writes the hosts files. Must run before this process resolves any host name.
      *
-     * @param directory where everything is kept
-     * @param founders how many servers there are at first: 1, 2, 3 …
-     * @param servers how many there may ever be
+     * @param directory the directory for all files
+     * @param founders the number of initial members, whose ids start at 1
+     * @param servers the maximum number of servers
      */
     SoakCluster(Path directory, int founders, int servers) {
         this.directory = directory;
@@ -77,7 +77,7 @@ final class SoakCluster implements AutoCloseable {
         } catch (UncheckedIOException e) {
             close();
             throw new CommandFailed(
-                    Kv.USAGE, "this needs Linux, where all of 127.0.0.0/8 is this machine: " + e.getMessage());
+                    Kv.USAGE, "the soak test requires Linux, where all of 127.0.0.0/8 is loopback: " + e.getMessage());
         }
     }
 
@@ -93,17 +93,17 @@ final class SoakCluster implements AutoCloseable {
         return ports.get(server - 1);
     }
 
-    /** Where clients, and by other ways the servers, reach a server. */
+    /** Returns a server's address. Clients resolve it to the server itself, and other servers to a proxy. */
     String address(int server) {
         return name(server) + ":" + port(server);
     }
 
-    /** The address of each server that there may ever be. */
+    /** Returns the addresses of all current and future servers. */
     Map<Integer, String> addresses() {
         return IntStream.rangeClosed(1, ports.size()).boxed().collect(Collectors.toMap(id -> id, this::address));
     }
 
-    /** Starts the founders. */
+    /** Starts the initial members. */
     void found() {
         String members = IntStream.rangeClosed(1, founders)
                 .mapToObj(id -> id + "=" + address(id))
@@ -113,7 +113,7 @@ final class SoakCluster implements AutoCloseable {
         }
     }
 
-    /** Starts a server on an empty directory, which looks for the others. */
+    /** Starts a server with an empty directory, to join the given members. */
     void join(int id, Collection<Integer> members) {
         String seeds = members.stream().map(this::address).collect(Collectors.joining(","));
         start(id, List.of("--join", seeds, "--address", address(id)));
@@ -142,7 +142,7 @@ final class SoakCluster implements AutoCloseable {
         return process != null && process.isAlive();
     }
 
-    /** Nothing passes between a server and the others until it is healed. */
+    /** Blocks all traffic between a server and the other servers until {@link #heal} is called. */
     void cutOff(int id) {
         cutOff.add(id);
         ways.forEach((way, proxy) -> {
@@ -162,7 +162,7 @@ final class SoakCluster implements AutoCloseable {
         });
     }
 
-    /** Kills all, frozen or not. */
+    /** Kills all servers, including frozen ones, and closes the proxies. */
     @Override
     public void close() {
         processes.values().forEach(ServerProcess::kill);

@@ -1,6 +1,6 @@
 /**
- * The key-value store for minutes or hours: servers that die, hang, are cut off, come and go, and what clients see of
- * it.
+ * A soak test of the key-value store that runs for minutes or hours. Servers are killed, frozen, partitioned, added and
+ * removed, and the results that the clients observe are checked.
  */
 @NullMarked
 package dev.multipaxos.examples.kv.soak;
