@@ -15,6 +15,7 @@ import dev.multipaxos.transport.netty.NettyTransport;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.Iterator;
 import java.util.List;
@@ -256,12 +257,15 @@ class UpgradeIT {
     /** Keeps a member down until the two others have trimmed what it lacks, and have dropped it from memory. */
     private void catchUpBySnapshot(int lagging, Version ofLagging, Version ofOthers) {
         cluster.member(lagging).close();
+        // A lane has one command in flight, so the command after that one was proposed after the member stopped.
+        String lane = "thenSTORE1";
+        String missed =
+                lane + " " + (Objects.requireNonNull(cluster.acknowledged().get(lane)) + 2) + ";";
         cluster.awaitMore();
         for (int id = 1; id <= 3; id++) {
             if (id != lagging) {
                 cluster.awaitCaughtUp(id);
-                snapshot(id);
-                cluster.awaitMore();
+                awaitTrimmed(id, missed);
                 cluster.member(id).close();
                 cluster.start(id, ofOthers);
                 cluster.awaitMore();
@@ -270,6 +274,30 @@ class UpgradeIT {
         cluster.start(lagging, ofLagging);
         cluster.awaitCaughtUp(lagging);
         assertThat(cluster.member(lagging).ask("installs")).isNotEqualTo("0");
+    }
+
+    /** Takes snapshots until the journal no longer contains a command. A trim only deletes complete segments. */
+    private void awaitTrimmed(int id, String command) {
+        Path journal = cluster.directory(id).resolve(ServiceKind.STORE.name()).resolve("log");
+        await("member " + id + " has trimmed " + command)
+                .atMost(MixedCluster.PATIENCE)
+                .ignoreException(NoSuchFileException.class)
+                .until(() -> {
+                    snapshot(id);
+                    for (Path segment : segments(journal)) {
+                        if (Files.readString(segment, ISO_8859_1).contains(command)) {
+                            return false;
+                        }
+                    }
+                    return true;
+                });
+    }
+
+    private static List<Path> segments(Path directory) throws IOException {
+        try (Stream<Path> files = Files.list(directory)) {
+            return files.filter(file -> file.getFileName().toString().startsWith("journal-"))
+                    .toList();
+        }
     }
 
     @ParameterizedTest
@@ -328,14 +356,10 @@ class UpgradeIT {
     /** Where a member's journal has commands, by their numbers. */
     private NavigableMap<Long, Place> find(int id, String command) throws IOException {
         NavigableMap<Long, Place> found = new TreeMap<>();
-        try (Stream<Path> files = Files.list(cluster.directory(id))) {
-            for (Path file : files.toList()) {
-                if (file.getFileName().toString().startsWith("journal-")) {
-                    Matcher commands = Pattern.compile(command).matcher(Files.readString(file, ISO_8859_1));
-                    while (commands.find()) {
-                        found.put(Long.parseLong(commands.group(1)), new Place(file, commands.start()));
-                    }
-                }
+        for (Path file : segments(cluster.directory(id))) {
+            Matcher commands = Pattern.compile(command).matcher(Files.readString(file, ISO_8859_1));
+            while (commands.find()) {
+                found.put(Long.parseLong(commands.group(1)), new Place(file, commands.start()));
             }
         }
         assertThat(found).as("%s in the journal of member %d", command, id).isNotEmpty();
