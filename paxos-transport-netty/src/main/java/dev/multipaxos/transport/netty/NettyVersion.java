@@ -66,9 +66,9 @@ final class NettyVersion {
             }
         }
         if (!missing.isEmpty()) {
-            throw new IOException("the transport needs Netty, of which " + String.join(", ", missing)
-                    + (missing.size() == 1 ? " is" : " are") + " not on the path: do not exclude what"
-                    + " dev.multipaxos:paxos-transport-netty depends on, or add it");
+            throw new IOException("the transport needs Netty, but " + String.join(", ", missing)
+                    + (missing.size() == 1 ? " is" : " are") + " not on the path: do not exclude the dependencies of"
+                    + " dev.multipaxos:paxos-transport-netty, or add them explicitly");
         }
         if (versions.isEmpty()) {
             return; // Netty was repackaged, for example into a fat jar, so its version is unknown

@@ -327,7 +327,7 @@ public final class PaxosClient<C, R> implements AutoCloseable {
     }
 
     private PaxosException overloaded() {
-        return new PaxosException.Overloaded("this client takes no more calls: " + room
+        return new PaxosException.Overloaded("this client has reached its limit: " + room
                 + " (PaxosClient.Builder.inFlight); the call was not sent, try again later");
     }
 
@@ -542,7 +542,7 @@ public final class PaxosClient<C, R> implements AutoCloseable {
                 }
             }
             if (servers.isEmpty()) {
-                problems.add("servers(…) is missing: name one member or more, as host:port");
+                problems.add("servers(…) is missing: specify at least one member, as host:port");
             }
             checkDuration(problems, "deadline", deadline);
             checkDuration(problems, "retryInterval", retryInterval);
@@ -559,8 +559,7 @@ public final class PaxosClient<C, R> implements AutoCloseable {
             check(
                     problems,
                     valueBytesMax >= 1 && valueBytesMax <= SubmitFrames.payloadBytesMax(frameBytesMax),
-                    "valueBytes " + valueBytesMax + " must be between 1 and what fits into a frame of "
-                            + frameBytesMax);
+                    "valueBytes " + valueBytesMax + " must be at least 1 and fit into a frame of " + frameBytesMax);
             check(
                     problems,
                     keepAliveInterval.compareTo(Duration.ofMillis(1)) >= 0

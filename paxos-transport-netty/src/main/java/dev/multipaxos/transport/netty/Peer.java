@@ -18,7 +18,7 @@ final class Peer implements PeerLink.Use {
     private final PeerLink ordinary;
     private final SideLink longFrames;
     private final SideLink bulk;
-    private volatile boolean takesLongFrames; // on a separate connection; earlier versions do not
+    private volatile boolean takesLongFrames; // whether the peer accepts a separate connection for long frames
     private volatile boolean wanted = true; // whether the peer should be connected
     private volatile HostPort address;
     private volatile boolean connected;
@@ -61,7 +61,7 @@ final class Peer implements PeerLink.Use {
         longFrames.writeQueue().discard();
     }
 
-    /** {@return the peer's address while it is connected, otherwise null; any thread} */
+    /** {@return the peer's address while it is connected, otherwise null} May be called from any thread. */
     @Nullable
     HostPort connectedAddress() {
         return connected ? address : null;

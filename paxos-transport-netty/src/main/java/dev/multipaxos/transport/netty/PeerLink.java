@@ -19,19 +19,22 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A connection on which frames go to one node: dialled, and dialled again when it is lost, as long as it is wanted. Frames of that
- * node arrive on the connections that it dials, so that neither side has to decide which of two to keep.
+ * An outbound connection that carries frames to one node. It reconnects after a loss for as long as it is wanted. That
+ * node's frames arrive on the connections that it opens itself, so neither side has to choose between two connections.
  *
- * <p>Everything but the {@link #writeQueue} belongs to one event loop.
+ * All state except the {@link #writeQueue} is owned by one event loop.
  */
-@SuppressWarnings("FutureReturnValueIgnored") // what fails closes the channel, and that is heard
+@SuppressWarnings("FutureReturnValueIgnored") // A failed operation closes the channel, and the close is handled.
 final class PeerLink {
 
     private static final Logger LOG = LoggerFactory.getLogger(PeerLink.class);
-    /** Different reasons are remembered so that each is logged once; beyond these, every one is. */
+    /**
+     * The maximum number of distinct failure reasons that are remembered so that each is logged only once. Further
+     * reasons are logged every time.
+     */
     private static final int REASONS_MAX = 16;
 
-    /** What the links of one transport share. */
+    /** The resources that the links of one transport share. */
     record Shared(
             NettyOptions options,
             EventLoops loops,
@@ -39,21 +42,21 @@ final class PeerLink {
             Receiver receiver,
             @Nullable Certificates certificates) {}
 
-    /** What a link is for. Its methods are called on the link's event loop. */
+    /** The owner of a link, which defines its purpose. Its methods are called on the link's event loop. */
     interface Use {
-        /** {@return the kind of the frame that greets} */
+        /** {@return the frame kind of the link's hello} */
         byte hello();
 
-        /** {@return whether the link is to be dialled again} */
+        /** {@return whether the link should reconnect} */
         boolean isWanted();
 
-        /** Frames can be sent. */
+        /** Called when frames can be sent. */
         void connected(Channel channel);
 
-        /** The node has said which is the last kind of frames that it takes. */
+        /** Called when the node announces the highest frame kind that it accepts. */
         default void knows(byte kind) {}
 
-        /** Frames cannot be sent any more. */
+        /** Called when frames can no longer be sent. */
         void disconnected();
     }
 
@@ -69,7 +72,7 @@ final class PeerLink {
     private @Nullable ScheduledFuture<?> redial;
     private int failures;
     private boolean refused;
-    private boolean withoutTls; // the next time
+    private boolean withoutTls; // applies to the next attempt
     private boolean started;
     private boolean closed;
     private long admittedNanos;
@@ -83,12 +86,12 @@ final class PeerLink {
         this.writeQueue = new WriteQueue(outboundBytesMax);
     }
 
-    /** {@return where frames to the node wait} */
+    /** {@return the queue of frames to the node} */
     WriteQueue writeQueue() {
         return writeQueue;
     }
 
-    /** Dials, unless that was done and is still going on. Any thread. */
+    /** Starts connecting, unless the link is already started. May be called from any thread. */
     void start() {
         loop.execute(() -> {
             if (!started) {
@@ -98,7 +101,7 @@ final class PeerLink {
         });
     }
 
-    /** The node is to be found elsewhere from now on. Any thread. */
+    /** Changes the node's address. May be called from any thread. */
     void moveTo(HostPort newAddress) {
         loop.execute(() -> {
             if (newAddress.equals(address)) {
@@ -109,14 +112,17 @@ final class PeerLink {
             failures = 0;
             Channel old = channel;
             if (old != null) {
-                old.close(); // and dials the new address when it is closed
+                old.close(); // The close handler connects to the new address.
             } else {
                 dialSooner();
             }
         });
     }
 
-    /** The node has just dialled us, so it is there: dials at once if it was waiting. Any thread. */
+    /**
+     * Skips the remaining backoff, because the node has just connected to this one and is therefore up. May be called
+     * from any thread.
+     */
     void nudge() {
         loop.execute(() -> {
             if (!refused) {
@@ -125,7 +131,7 @@ final class PeerLink {
         });
     }
 
-    /** Stops dialling, for ever. Any thread. */
+    /** Closes the link permanently. May be called from any thread. */
     void close() {
         loop.execute(() -> {
             closed = true;
@@ -134,8 +140,8 @@ final class PeerLink {
     }
 
     /**
-     * Closes the connection, and forgets what went wrong. If the link {@link Use#isWanted}, it is dialled again. Any
-     * thread.
+     * Closes the connection and resets the failure history. The link reconnects if {@link Use#isWanted} returns true.
+     * May be called from any thread.
      */
     void end() {
         loop.execute(() -> {
@@ -149,7 +155,7 @@ final class PeerLink {
     private void hangUp() {
         Channel open = channel;
         if (open != null) {
-            open.close(); // and sees then whether to dial again
+            open.close(); // The close handler decides whether to reconnect.
         } else if (redial != null && redial.cancel(false)) {
             redialLater(0);
         }
@@ -169,7 +175,7 @@ final class PeerLink {
         HostPort to = address;
         shared.resolver().resolve(to, failures, loop, (socketAddress, failure) -> {
             if (!to.equals(address)) {
-                dial(); // it has moved meanwhile
+                dial(); // The address changed during the lookup.
             } else if (socketAddress != null) {
                 connect(to, socketAddress);
             } else {
@@ -178,7 +184,7 @@ final class PeerLink {
         });
     }
 
-    /** {@return whether nobody needs the link any more; it can be started again then} */
+    /** {@return whether the link is no longer needed} In that case it stops and can be started again. */
     private boolean isOver() {
         if (closed || !use.isWanted()) {
             started = false;
@@ -209,7 +215,7 @@ final class PeerLink {
         }
         logOnce(
                 reason,
-                () -> LOG.info("node {} at {} cannot be reached, dialling on: {}", node, to, PeerText.oneLine(reason)));
+                () -> LOG.info("node {} at {} cannot be reached, retrying: {}", node, to, PeerText.oneLine(reason)));
         redialLater(backOffNanos());
     }
 
@@ -243,7 +249,7 @@ final class PeerLink {
         }
     }
 
-    /** One connection that this link dialled. */
+    /** One connection that this link opened. */
     private final class Dialled extends Connection {
 
         private final HostPort to;
@@ -280,7 +286,9 @@ final class PeerLink {
                     Frame.encode(context.alloc(), use.hello(), shared.receiver().hello(node)));
         }
 
-        /** {@return whether the other side's certificate is that of a node; if not, it is refused} */
+        /**
+         * {@return whether the peer's certificate identifies the given node} If it does not, the connection is refused.
+         */
         private boolean isProved(ChannelHandlerContext context, int who) {
             CertificateNames names = names();
             String problem = names == null ? null : names.problem(who);
@@ -300,7 +308,7 @@ final class PeerLink {
             Verdict verdict = shared.receiver().onHello(node, remote(), hello);
             String reason = verdict.refusal();
             if (reason == null && verdict.node() != node) {
-                reason = "dialled node " + node + ", but found "
+                reason = "connected to the address of node " + node + ", but found "
                         + (verdict.node() == 0 ? "a client" : "node " + verdict.node())
                         + ": check the members' addresses";
             }
@@ -311,7 +319,7 @@ final class PeerLink {
             }
             admit(Frame.HELLO_BYTES_MAX);
             if (!reasonsLogged.isEmpty()) {
-                LOG.info("node {} at {} can be reached", node, to);
+                LOG.info("node {} at {} is reachable", node, to);
                 reasonsLogged.clear();
             }
             refused = false;
@@ -330,12 +338,12 @@ final class PeerLink {
 
         @Override
         void onRefused(String reason) {
-            refusal(to, "it refuses: " + reason);
+            refusal(to, "it refused the connection: " + reason);
         }
 
         @Override
         void onData(Bytes frame) throws FrameException {
-            throw new FrameException("sent data on a connection that it did not dial, where it only answers");
+            throw new FrameException("sent data on a connection that it did not open, where it may only respond");
         }
 
         @Override
@@ -348,12 +356,12 @@ final class PeerLink {
             if (wasAdmitted
                     && shared.loops().nanoTime() - admittedNanos
                             > shared.options().reconnectMax().toNanos()) {
-                failures = 0; // it was a good connection: try again soon
+                failures = 0; // The connection was stable, so reset the backoff.
             }
             redialLater(backOffNanos());
             if (wasAdmitted) {
                 if (!closed && use.isWanted()) {
-                    LOG.info("connection to node {} at {} is lost; dialling again", node, to);
+                    LOG.info("lost the connection to node {} at {}; reconnecting", node, to);
                 }
                 use.disconnected();
             }

@@ -90,8 +90,7 @@ final class PemFile {
 
     /**
      * Returns the DER encodings of the private keys in the order of the file.
-     *
-     * @throws IOException if there is none that is not encrypted, or one is corrupt
+     * @throws IOException if the file has no unencrypted key, or a key is corrupt
      */
     List<Bytes> keys() throws IOException {
         if (isDer()) {
@@ -105,8 +104,9 @@ final class PemFile {
             }
         }
         if (found.isEmpty() && blocks.stream().anyMatch(PemFile::isEncrypted)) {
-            throw new IOException(path + " has an encrypted key, which is not read. Decrypt it with openssl pkey -in "
-                    + path + " -out …, or use a key store, Tls.keyStore");
+            throw new IOException(
+                    path + " has an encrypted key, which is not supported. Decrypt it with openssl pkey -in " + path
+                            + " -out …, or use a key store, Tls.keyStore");
         } else if (found.isEmpty()) {
             throw missing("has no key", PKCS8);
         }
@@ -134,7 +134,7 @@ final class PemFile {
 
     private void checkComplete(Block block) throws IOException {
         if (!block.isComplete()) {
-            throw new IOException(path + " ends in the middle of a block, or has a damaged one: the line -----END "
+            throw new IOException(path + " ends in the middle of a block, or has a corrupt block: the line -----END "
                     + block.label() + "----- is missing");
         }
     }
@@ -143,7 +143,7 @@ final class PemFile {
         try {
             return Base64.getDecoder().decode(SPACE.matcher(block.body()).replaceAll(""));
         } catch (IllegalArgumentException e) {
-            throw new IOException(path + " has a damaged block, " + block.label() + ": " + e.getMessage(), e);
+            throw new IOException(path + " has a corrupt block, " + block.label() + ": " + e.getMessage(), e);
         }
     }
 
@@ -152,7 +152,7 @@ final class PemFile {
                 + "----- is expected");
     }
 
-    /** Says what the file holds instead, without quoting content that may be secret. */
+    /** Describes the file's actual contents, without quoting any that may be secret. */
     private String describe() {
         List<String> labels = blocks.stream().map(Block::label).distinct().toList();
         if (labels.contains("TRUSTED CERTIFICATE")) {

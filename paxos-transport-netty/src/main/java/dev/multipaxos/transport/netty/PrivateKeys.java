@@ -20,9 +20,8 @@ final class PrivateKeys {
 
     /**
      * Parses a key in PKCS#8 or in OpenSSL's traditional formats.
-     *
-     * @param counterpart gives the algorithm, which the traditional formats omit
-     * @throws GeneralSecurityException if it is no key of that algorithm
+     * @param counterpart supplies the algorithm, which the traditional formats omit
+     * @throws GeneralSecurityException if the bytes are not a key of that algorithm
      */
     static PrivateKey parse(byte[] encoded, PublicKey counterpart) throws GeneralSecurityException {
         KeyFactory factory = KeyFactory.getInstance(counterpart.getAlgorithm());

@@ -13,15 +13,14 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * A client's open queries. They change nothing, so that each try has an id of its own, and any answer will do.
+ * A client's pending queries. Queries have no side effects, so each attempt has its own id and needs no deduplication.
  *
- * <p>Owned by one event loop.
- *
- * @param <R> answers
+ * Owned by one event loop.
+ * @param <R> the result type
  */
 final class QueryCalls<R> {
 
-    /** A member answers a query for what changes after so long at the latest, and 5 s of it are its own. */
+    /** The extra time allowed for the response to a watch query, which a member may hold for up to 5 s. */
     private static final long WATCH_NANOS = 6_000_000_000L;
 
     private static final int RETRY_FACTOR_MAX = 256;
@@ -29,7 +28,7 @@ final class QueryCalls<R> {
     private final Route link;
     private final SubmitFrames frames;
     private final ArrayDeque<ClientCall<R>> waiting = new ArrayDeque<>();
-    /** By the frame that carried them. */
+    /** The queries in flight, by the id of the frame that carried them. */
     private final LongObjectHashMap<ClientCall<R>> away = new LongObjectHashMap<>();
 
     QueryCalls(Route link, SubmitFrames frames) {
@@ -41,7 +40,7 @@ final class QueryCalls<R> {
         return waiting.isEmpty() && away.isEmpty();
     }
 
-    /** {@return whether one is open that must see what was written last} */
+    /** {@return whether any pending query must see the latest writes} */
     boolean wantLatest() {
         return Stream.concat(waiting.stream(), away.values().stream())
                 .anyMatch(query -> query.terms != null && query.terms.guarantee() != Guarantee.LOCAL);
@@ -51,7 +50,7 @@ final class QueryCalls<R> {
         waiting.add(query);
     }
 
-    /** Sends all that wait. */
+    /** Sends the waiting queries. */
     void send(long now) {
         while (!waiting.isEmpty()) {
             ClientCall<R> query = waiting.element();
@@ -65,14 +64,17 @@ final class QueryCalls<R> {
         }
     }
 
-    /** What an earlier version passes over it must not be asked: a linearizable read sees all that the others do. */
+    /**
+     * Falls back to a linearizable read if the member's version would ignore the terms. A linearizable read satisfies
+     * every weaker guarantee.
+     */
     private ReadTerms known(ReadTerms terms) {
         return link.knowsReads() || !terms.isOfLevelReads() ? terms : new ReadTerms(Guarantee.LINEARIZABLE);
     }
 
     /**
-     * {@return whether one has had no answer for too long} Each time it is given twice as long: one that nobody can
-     * answer must not trouble the others again and again.
+     * {@return whether any query has timed out} A query's timeout doubles with each attempt, so that a query that no
+     * member can serve does not keep disrupting the others.
      */
     boolean isLeftAlone(long now, long retryNanos) {
         for (ClientCall<R> query : away.values()) {
@@ -84,13 +86,13 @@ final class QueryCalls<R> {
         return false;
     }
 
-    /** {@return whether one has spent half of the time that it had on its first try} */
+    /** {@return whether any query has spent half of its time on its first attempt} */
     boolean isHalfOver(long now) {
         return away.values().stream()
                 .anyMatch(query -> query.tries() == 1 && now - query.sentNanos() > query.deadlineNanos - now);
     }
 
-    /** {@return whether the answer to a frame is waited for} */
+    /** {@return whether the query in a frame is in flight} */
     boolean isAway(long frame) {
         return away.containsKey(frame);
     }
@@ -110,7 +112,7 @@ final class QueryCalls<R> {
                         PeerText.oneLine(result.payload().toUtf8())));
             case OVERLOADED ->
                 query.fail(new PaxosException.Overloaded(
-                        "the member takes no more calls (Limits.pendingCalls, Limits.memoryBytes); try again later"));
+                        "the member is overloaded (Limits.pendingCalls, Limits.memoryBytes); try again" + " later"));
             case STOPPED -> {
                 again(query);
                 link.leave("it has stopped");
@@ -131,7 +133,7 @@ final class QueryCalls<R> {
         }
     }
 
-    /** A frame was refused. */
+    /** Requeues the query of a refused frame. */
     void onRefused(long frame) {
         ClientCall<R> query = away.remove(frame);
         if (query != null) {
@@ -139,7 +141,7 @@ final class QueryCalls<R> {
         }
     }
 
-    /** All that are away are sent again. */
+    /** Requeues all queries in flight. */
     void onLost() {
         away.values().forEach(this::again);
         away.clear();
@@ -150,7 +152,7 @@ final class QueryCalls<R> {
         waiting.add(query);
     }
 
-    /** Forgets the calls that a test ends. */
+    /** Removes the calls for which the predicate returns true. The predicate must end those calls. */
     void removeIf(Predicate<ClientCall<R>> ends) {
         waiting.removeIf(ends);
         away.values().removeIf(ends);

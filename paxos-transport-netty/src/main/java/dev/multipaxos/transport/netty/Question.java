@@ -75,15 +75,14 @@ final class Question {
     void ask() {
         long millis = 2 * shared.options().handshakeDeadline().toMillis();
         loop.execute(() -> {
-            limit = loop.schedule(
-                    () -> giveUp("no answer came within " + millis + " ms"), millis, TimeUnit.MILLISECONDS);
+            limit = loop.schedule(() -> giveUp("no response within " + millis + " ms"), millis, TimeUnit.MILLISECONDS);
             dial(0, "");
         });
     }
 
     /** Fails the request because the transport is closing. May be called from any thread. */
     void close() {
-        loop.execute(() -> giveUp("this node's transport was closed before an answer came"));
+        loop.execute(() -> giveUp("this node's transport was closed before a response arrived"));
     }
 
     private void dial(int attempt, String lastTrouble) {
@@ -216,7 +215,7 @@ final class Question {
 
         @Override
         void onRefused(String reason) {
-            fail("it refuses: " + reason);
+            fail("it refused the connection: " + reason);
         }
 
         @Override
@@ -235,7 +234,7 @@ final class Question {
             if (isDialledAgain && !ended) {
                 connect(address, attempt);
             } else {
-                fail("it closed the connection before it answered");
+                fail("it closed the connection before responding");
             }
         }
 

@@ -15,7 +15,9 @@ import java.util.function.Supplier;
  */
 final class ReconnectProbe {
 
-    /** A single failure may be a peer that is just stopping. */
+    /**
+     * The number of failures after which a peer is reported. A single failure may only mean that the peer is stopping.
+     */
     private static final int FAILURES_MIN = 2;
 
     private record Failure(int count, String reason) {}

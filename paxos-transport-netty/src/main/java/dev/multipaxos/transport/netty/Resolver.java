@@ -91,7 +91,8 @@ final class Resolver implements AutoCloseable {
                     }
                 } else {
                     LOG.warn(
-                            "a name lookup still hangs after {} s; its thread is left behind", LAST_LOOKUP_SECONDS_MAX);
+                            "a name lookup is still blocked after {} s; abandoning its thread",
+                            LAST_LOOKUP_SECONDS_MAX);
                 }
                 break;
             } catch (InterruptedException e) {

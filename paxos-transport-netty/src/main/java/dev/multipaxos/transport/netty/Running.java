@@ -66,8 +66,9 @@ record Running(Channel listening, Accepted accepted, PeerLink.Shared links) {
     private static void warnOfStrangers(HostPort address, @Nullable Certificates certificates) {
         if (certificates == null || certificates.plainToo()) {
             LOG.warn(
-                    "connections to {} need no TLS: whoever reaches this port can read and change everything, as a client or"
-                            + " in the name of a member. Keep it inside a network that you trust, or {}",
+                    "connections to {} do not require TLS: anyone who can reach this port can read and"
+                            + " change all data, as a client or by impersonating a member. Keep the port inside a"
+                            + " trusted network, or {}",
                     address,
                     certificates == null
                             ? "give all members certificates (NettyTransport.tls)"

@@ -89,10 +89,10 @@ final class ServerConnection extends Connection {
         try {
             hello = HelloCodec.decode(bytes);
         } catch (WireException e) {
-            throw new FrameException("sent a greeting that makes no sense: " + e.getMessage());
+            throw new FrameException("sent a malformed hello: " + e.getMessage());
         }
         if (!(hello instanceof Hello.Member member)) {
-            throw new FrameException("is no member: it answered " + hello);
+            throw new FrameException("is not a member: it responded with " + hello);
         }
         String wrong = problem(member);
         if (wrong != null) {
@@ -111,21 +111,22 @@ final class ServerConnection extends Connection {
             return names.problem(member.from());
         }
         if (member.version() != Hello.PROTOCOL_VERSION) {
-            return "it speaks version " + member.version() + ", this client version " + Hello.PROTOCOL_VERSION
-                    + ": use a client of its version";
+            return "it uses protocol version " + member.version() + ", but this client uses version "
+                    + Hello.PROTOCOL_VERSION + ": use a client of the server's version";
         }
         if (member.group() != settings.group()) {
-            return "it serves group " + member.group() + ", this client wants group " + settings.group();
+            return "it serves group " + member.group() + ", but this client is configured for group "
+                    + settings.group();
         }
         if (listener.cluster() != 0 && member.cluster() != listener.cluster()) {
-            return "it belongs to another cluster than the servers before: check the servers' addresses";
+            return "it belongs to a different cluster than the previous servers: check the servers'" + " addresses";
         }
         return listener.instanceProblem(member.instanceId());
     }
 
     @Override
     void onRefused(String reason) {
-        listener.onTrouble(server, "it refuses: " + reason);
+        listener.onTrouble(server, "it refused the connection: " + reason);
     }
 
     @Override
@@ -133,7 +134,7 @@ final class ServerConnection extends Connection {
         try {
             listener.onMessage(ClientCodec.decode(frame));
         } catch (WireException e) {
-            throw new FrameException("sent what makes no sense: " + e.getMessage());
+            throw new FrameException("sent a malformed message: " + e.getMessage());
         }
     }
 

@@ -17,49 +17,48 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A client's connection to the member that is thought to lead: dialled, and dialled again, there or elsewhere, whenever it is
- * lost or left. Knows when it is better to wait a moment before anything is sent.
+ * A client's connection to the presumed leader. Whenever the connection is lost or abandoned, the link reconnects to
+ * the same or another member. It also tracks the backoff during which no requests should be sent.
  *
- * <p>Owned by one event loop.
+ * Owned by one event loop.
  */
-@SuppressWarnings("FutureReturnValueIgnored") // what fails closes the channel, and that is heard
+@SuppressWarnings("FutureReturnValueIgnored") // A failed operation closes the channel, and the close is handled.
 final class ServerLink implements ServerConnection.Listener, Route {
 
-    /** What the connection is for. */
+    /** Receives the link's events. */
     interface User {
-        /** Frames can be sent, to a member to which nothing was sent yet. */
+        /** Called when a new connection is ready. No frames have been sent on it yet. */
         void onConnected();
 
-        /** Frames can be sent again, after a pause. */
+        /** Called when a backoff pause ends and frames can be sent again. */
         void onReady();
 
         void onMessage(ClientMessage message);
 
-        /** The messages that were there have been handed over. */
+        /** Called after all available messages have been delivered. */
         void onBurstEnd();
 
-        /** Whatever was on its way may be lost. */
+        /** Called when the connection is closed. Any frames in flight may be lost. */
         void onDisconnected();
     }
 
-    /** Whom to dial. */
+    /** A strategy that selects the server to connect to. */
     @FunctionalInterface
     interface Choice {
-        /** Who is thought to lead, or the next in turn. */
+        /** Selects the presumed leader, or else the next server in the rotation. */
         Choice LEADER = (servers, chosen) -> chosen.accept(servers.choose());
 
         /**
-         * Chooses, now or later.
-         *
-         * @param servers who is there
-         * @param chosen is told, on the event loop
+         * Selects a server, possibly asynchronously.
+         * @param servers the known servers
+         * @param chosen receives the selected server on the event loop
          */
         void choose(Servers servers, Consumer<HostPort> chosen);
     }
 
     private static final Logger LOG = LoggerFactory.getLogger(ServerLink.class);
     private static final int TROUBLES_LOGGED_MAX = 16;
-    /** To ask the same member again at once would be answered the same. */
+    /** The minimum pause. An immediate retry on the same member would get the same response. */
     private static final long PAUSE_NANOS_MIN = TimeUnit.MILLISECONDS.toNanos(5);
 
     private final ClientSettings settings;
@@ -71,9 +70,9 @@ final class ServerLink implements ServerConnection.Listener, Route {
     private final User user;
     private final Choice choice;
 
-    /** What was dialled last, admitted or not, until it is closed. */
+    /** The most recently opened connection, admitted or not, until it is closed. */
     private @Nullable ServerConnection dialled;
-    /** The same, from its admission until it is lost or left. */
+    /** The same connection, from its admission until it is lost or abandoned. */
     private @Nullable ServerConnection admitted;
 
     private int node;
@@ -83,7 +82,7 @@ final class ServerLink implements ServerConnection.Listener, Route {
     private KnownInstance instance = new KnownInstance();
     private @Nullable ServerLink beside; // another connection of the same client
     private long notBeforeNanos;
-    private boolean withoutTls; // the next time
+    private boolean withoutTls; // applies to the next attempt
     private String trouble = "no server was reached yet";
     private final Set<String> troublesLogged = new LinkedHashSet<>();
     private boolean closed;
@@ -106,14 +105,14 @@ final class ServerLink implements ServerConnection.Listener, Route {
         this.user = user;
     }
 
-    /** Both lead to one cluster. */
+    /** Pairs this link with another link of the same client, so that both connect to the same cluster. */
     void goBeside(ServerLink other) {
         instance = other.instance;
         beside = other;
         other.beside = this;
     }
 
-    /** Dials, and keeps a connection from now on. */
+    /** Connects, and maintains a connection from then on. */
     void start() {
         dialAfter(0);
     }
@@ -123,17 +122,20 @@ final class ServerLink implements ServerConnection.Listener, Route {
         return admitted != null;
     }
 
-    /** {@return whether it makes sense to send something now} */
+    /** {@return whether the link is connected and not backing off} */
     boolean isReady(long now) {
         return admitted != null && now - notBeforeNanos >= 0;
     }
 
-    /** {@return the member that is connected, or was last} */
+    /** {@return the id of the connected or most recently connected member} */
     int node() {
         return node;
     }
 
-    /** {@return whether that member can be asked about the members; an earlier version closes the connection over it} */
+    /**
+     * {@return whether that member supports membership requests} An earlier version closes the connection when it
+     * receives one.
+     */
     boolean knowsChanges() {
         return knowsChanges;
     }
@@ -151,7 +153,7 @@ final class ServerLink implements ServerConnection.Listener, Route {
         return servers;
     }
 
-    /** {@return what went wrong last, for people} */
+    /** {@return a description of the last error} */
     String trouble() {
         return trouble;
     }
@@ -165,33 +167,33 @@ final class ServerLink implements ServerConnection.Listener, Route {
     public void pause() {
         long now = loops.nanoTime();
         if (now - notBeforeNanos < 0) {
-            return; // the refusals of one moment are one trouble
+            return; // Refusals that arrive during one pause count as one failure.
         }
         long pause = Math.max(PAUSE_NANOS_MIN, servers.pauseNanos());
         notBeforeNanos = now + pause;
         loop.schedule(user::onReady, pause, TimeUnit.NANOSECONDS);
     }
 
-    /** Waits no more. */
+    /** Ends the current pause. */
     void resume() {
         notBeforeNanos = loops.nanoTime();
         user.onReady();
     }
 
-    /** Looks for a better member. {@link User#onDisconnected} follows. */
+    /** Closes the connection in order to try another member. {@link User#onDisconnected} follows. */
     @Override
     public void leave(String why) {
         ServerConnection left = admitted;
         if (left != null) {
             trouble = left.server() + ": " + why;
             LOG.debug("leaving {}: {}", left.server(), why);
-            admitted = null; // at once, so that nothing more is sent there
+            admitted = null; // Cleared immediately, so that no more frames are sent there.
             writeQueue.disconnected(left.channel());
             left.hangUp();
         }
     }
 
-    /** Looks for a better member, and does not come back soon. */
+    /** Closes the connection in order to try another member, and avoids this member for a while. */
     void failed(String why) {
         ServerConnection silent = admitted;
         if (silent != null) {
@@ -200,7 +202,7 @@ final class ServerLink implements ServerConnection.Listener, Route {
         }
     }
 
-    /** Hangs up for ever. */
+    /** Closes the link permanently. */
     void close() {
         closed = true;
         ServerConnection last = dialled;
@@ -306,7 +308,7 @@ final class ServerLink implements ServerConnection.Listener, Route {
             if (troublesLogged.size() < TROUBLES_LOGGED_MAX) {
                 troublesLogged.add(alike);
             }
-            LOG.warn("no service from {}: {}", server, what);
+            LOG.warn("cannot use server {}: {}", server, what);
         }
     }
 

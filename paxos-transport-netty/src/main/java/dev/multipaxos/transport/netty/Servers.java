@@ -13,8 +13,8 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Whom a client dials: the leader if it was told of one, else every address in turn; and how long it waits before it tries
- * again. Owned by the client's event loop.
+ * Selects the server that a client connects to, and the backoff before it retries. A reported leader is preferred;
+ * otherwise the addresses are tried round-robin. Owned by the client's event loop.
  */
 final class Servers {
 
@@ -25,11 +25,14 @@ final class Servers {
     private final LongSupplier clock;
     private final List<HostPort> seeds;
     private List<HostPort> known;
-    /** Who failed, and until when nobody's word sends us back there: followers name a dead leader until they elect another. */
+    /**
+     * The servers that recently failed, and until when redirects to them are ignored. Followers keep reporting a dead
+     * leader until they elect a new one.
+     */
     private final Map<HostPort, Long> avoidedUntilNanos = new HashMap<>();
 
     private int turn = -1;
-    private int leadersInTurn; // that were chosen one after the other
+    private int leadersInTurn; // the number of consecutive redirects that were followed
     private int troubles;
     private int timeouts;
     private @Nullable HostPort leader;
@@ -40,7 +43,7 @@ final class Servers {
         this.known = this.seeds;
     }
 
-    /** A member has said who the members are. The addresses that the client was started with are kept. */
+    /** Records the member addresses that a member reported. The seed addresses are kept. */
     void learn(Collection<HostPort> members) {
         Set<HostPort> all = new LinkedHashSet<>(seeds);
         all.addAll(members);
@@ -48,7 +51,9 @@ final class Servers {
         avoidedUntilNanos.keySet().retainAll(all);
     }
 
-    /** A member has said where the leader is. {@return whether it is worth dialling; then it is dialled next} */
+    /**
+     * Records a redirect to the leader. Returns true if the leader will be tried next, or false if it recently failed.
+     */
     boolean prefer(HostPort address) {
         if (isAvoided(address)) {
             return false;
@@ -57,12 +62,12 @@ final class Servers {
         return true;
     }
 
-    /** {@return those that have not just failed} */
+    /** {@return the servers that have not recently failed} */
     List<HostPort> candidates() {
         return known.stream().filter(address -> !isAvoided(address)).toList();
     }
 
-    /** A server cannot be reached, or does not answer. */
+    /** Records that a server is unreachable or does not respond. */
     void failed(HostPort address) {
         avoidedUntilNanos.put(address, clock.getAsLong() + AVOIDED_NANOS);
     }
@@ -73,8 +78,9 @@ final class Servers {
     }
 
     /**
-     * {@return whom to dial now; a leader only once, in case it is wrong, and somebody else after as many leaders as
-     * there are members: they may name each other}
+     * {@return the server to connect to now} A redirect is followed only once, because it may be wrong. Members may
+     * also redirect to each other in a cycle, so after as many consecutive redirects as there are servers, the next
+     * server in the rotation is chosen.
      */
     HostPort choose() {
         HostPort preferred = leader;
@@ -87,10 +93,10 @@ final class Servers {
         for (int i = 0; i < known.size() && isAvoided(known.get(turn)); i++) {
             turn = (turn + 1) % known.size();
         }
-        return known.get(turn); // the next one whose failure is not fresh, or else just the next one
+        return known.get(turn); // the next server that has not recently failed, or simply the next if all have
     }
 
-    /** Something was answered: the next trouble is the first one. */
+    /** Resets the backoff after a successful response. */
     void progress() {
         troubles = 0;
         timeouts = 0;
@@ -102,19 +108,22 @@ final class Servers {
         timeouts++;
     }
 
-    /** {@return the number of timeouts since the last response} Refusals say nothing of a server's speed. */
+    /**
+     * {@return the number of timeouts since the last response} Refusals do not count, because they do not indicate a
+     * slow server.
+     */
     int timeouts() {
         return timeouts;
     }
 
-    /** {@return how often in a row something went wrong} */
+    /** {@return the number of consecutive failures} */
     int troubles() {
         return troubles;
     }
 
     /**
-     * {@return how long to wait after trouble: nothing the first time, then longer and longer, at most about a second; never long
-     * if it is known who leads}
+     * Records a failure and returns the backoff: zero after the first failure, then growing up to {@link
+     * #PAUSE_NANOS_MAX}. It stays short if the leader is known.
      */
     long pauseNanos() {
         int before = troubles++;

@@ -8,10 +8,10 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A connection beside the ordinary one to a node, on which others need not wait for what is sent: dialled when
- * something is to be sent, and closed when nothing was for a while.
+ * An additional connection to a node, whose frames do not delay those on the ordinary connection. It is opened on
+ * demand and closed after an idle period.
  */
-@SuppressWarnings("FutureReturnValueIgnored") // what fails closes the channel, and that is heard
+@SuppressWarnings("FutureReturnValueIgnored") // A failed operation closes the channel, and the close is handled.
 final class SideLink implements PeerLink.Use {
 
     private final byte hello;
@@ -20,18 +20,17 @@ final class SideLink implements PeerLink.Use {
     private final EventLoops loops;
     private final PeerLink link;
     private volatile long usedNanos;
-    private @Nullable ScheduledFuture<?> idleCheck; // the event loop's
+    private @Nullable ScheduledFuture<?> idleCheck; // owned by the event loop
     private boolean closed; // guarded by this
 
     /**
-     * Makes a link that dials nobody yet.
-     *
-     * @param shared what it shares with the others
-     * @param node the node
-     * @param address where the node is
-     * @param hello the kind of the frame that greets
-     * @param queuedBytesMax how much may wait
-     * @param nodeIsWanted whether the node is to be connected at all
+     * Creates the link without connecting.
+     * @param shared the resources shared with the other links
+     * @param node the node's id
+     * @param address the node's address
+     * @param hello the frame kind of the link's hello
+     * @param queuedBytesMax the maximum number of bytes queued for sending
+     * @param nodeIsWanted returns whether the node should be connected at all
      */
     SideLink(
             PeerLink.Shared shared,
@@ -58,12 +57,15 @@ final class SideLink implements PeerLink.Use {
         link.end();
     }
 
-    /** {@return where frames wait} */
+    /** {@return the queue of outbound frames} */
     WriteQueue writeQueue() {
         return link.writeQueue();
     }
 
-    /** Dials, unless it is connected; then it stays so for a while. Any thread. {@return whether frames can be sent} */
+    /**
+     * Resets the idle timer and starts connecting if necessary. Returns whether frames can be sent. May be called from
+     * any thread.
+     */
     boolean use() {
         usedNanos = loops.nanoTime();
         if (link.writeQueue().isConnected()) {
@@ -74,8 +76,8 @@ final class SideLink implements PeerLink.Use {
     }
 
     /**
-     * Sends a frame at once, or dials, so that it can be sent a little later. Any thread. {@return whether it was
-     * taken}
+     * Sends a frame immediately, or starts connecting so that a later attempt can succeed. Returns whether the frame
+     * was queued. May be called from any thread.
      */
     synchronized boolean send(Bytes head, Bytes body) {
         if (closed || !use()) {
@@ -86,7 +88,7 @@ final class SideLink implements PeerLink.Use {
         return offer == WriteQueue.Offer.QUEUED;
     }
 
-    /** Sends and dials no more. Any thread. */
+    /** Stops sending and connecting permanently. May be called from any thread. */
     void close() {
         synchronized (this) {
             closed = true;

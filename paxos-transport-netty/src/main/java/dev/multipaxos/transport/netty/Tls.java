@@ -5,18 +5,18 @@ import java.time.Duration;
 import java.util.Objects;
 
 /**
- * Who a node or a client is to the others, and whom it believes: a certificate with its key, and the certificates of
- * the authorities that sign those of the others. Given to {@link NettyTransport#tls(Tls)} and {@link
- * PaxosClient.Builder#tls}. {@code docs/guide/tls.md} says how certificates are made, and how a cluster that runs gets
- * them.
+ * The mutual TLS configuration of a node or client: its certificate and private key, and the certificates of the
+ * certificate authorities (CAs) that it trusts. Pass it to {@link NettyTransport#tls(Tls)} or {@link
+ * PaxosClient.Builder#tls}. {@code docs/guide/tls.md} describes how to create certificates and how to migrate a running
+ * cluster to TLS.
  *
- * <p>A certificate names whoever it belongs to by a URI among its subject alternative names: {@code
- * multipaxos://CLUSTER/node/ID} for a node, {@code multipaxos://CLUSTER/client/NAME} for a client. The name of the
- * cluster is any word; others are let in if their certificates have the same one.
+ * A certificate identifies its owner by a URI among its subject alternative names: {@code multipaxos://CLUSTER/node/ID}
+ * for a node, and {@code multipaxos://CLUSTER/client/NAME} for a client. The cluster name is an arbitrary word. A peer
+ * is admitted only if its certificate has the same cluster name.
  *
- * <p>The files are read at the start, and again within 10 seconds of a change. If the changed files cannot be
- * used, the former certificate stays in use, and the log and the node's health report the cause. There is no
- * revocation. TLS always uses the JDK's provider, even if netty-tcnative is on the class path.
+ * The files are read at startup, and again within 10 seconds of a change. If the changed files cannot be used, the
+ * previous certificate stays in use, and the log and the node's health report the cause. Revocation is not supported.
+ * TLS always uses the JDK's provider, even if netty-tcnative is on the class path.
  */
 public final class Tls {
 
@@ -38,12 +38,12 @@ public final class Tls {
     }
 
     /**
-     * Takes PEM files, which nobody but this process may be able to change.
-     *
-     * @param certificates the own certificate and its intermediates, in any order; other certificates are ignored
-     * @param key the private key of the own certificate, not encrypted; it may be the same file as {@code certificates}
-     * @param authorities the certificates of the authorities that are believed
-     * @return the settings
+     * Creates a configuration from PEM files. The files must be protected against changes by untrusted users.
+     * @param certificates this process's certificate and its intermediates, in any order; other certificates are
+     *     ignored
+     * @param key the certificate's unencrypted private key; it may be the same file as {@code certificates}
+     * @param authorities the certificates of the trusted CAs
+     * @return the configuration
      */
     public static Tls pem(Path certificates, Path key, Path authorities) {
         return new Tls(new PemFiles(
@@ -53,12 +53,11 @@ public final class Tls {
     }
 
     /**
-     * Takes a key store of Java, PKCS#12 or JKS.
-     *
-     * @param file the key store. It holds one key with its certificates, and as trusted certificates those of the authorities
-     *     that are believed
-     * @param password opens the key store, and the key in it
-     * @return the settings
+     * Creates a configuration from a Java key store in PKCS#12 or JKS format.
+     * @param file the key store. It must contain one key with its certificate chain, and the trusted CAs as trusted
+     *     certificate entries
+     * @param password the password of both the key store and the key
+     * @return the configuration
      */
     public static Tls keyStore(Path file, String password) {
         return new Tls(
@@ -66,11 +65,10 @@ public final class Tls {
     }
 
     /**
-     * Changes whether others may do without TLS, as they must while a cluster moves to it member by member. False
-     * unless called.
-     *
-     * @param plainToo true to let in who comes without TLS, and to go without to who has none. Then nothing is protected from
-     *     somebody who can reach the port
+     * Sets whether plaintext connections are also allowed, which is necessary while a cluster migrates to TLS member by
+     * member. The default is false.
+     * @param plainToo true to accept plaintext connections, and to fall back to plaintext for peers without TLS. The
+     *     node then has no protection against anyone who can reach its port
      * @return the changed copy
      */
     public Tls withPlainToo(boolean plainToo) {
@@ -79,7 +77,7 @@ public final class Tls {
         return changed;
     }
 
-    /** Changes how often the files are looked at; only tests have reason to. */
+    /** Changes the interval at which the files are polled, for tests. */
     Tls withCheckEvery(Duration interval) {
         Tls changed = copied();
         changed.checkEvery = interval;

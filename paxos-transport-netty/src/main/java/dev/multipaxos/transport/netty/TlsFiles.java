@@ -4,24 +4,24 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 
-/** Where the keys and certificates of a node or client are. */
+/** The files that contain the key and certificates of a node or client. */
 interface TlsFiles {
 
     /** {@return the files} */
     List<Path> paths();
 
-    /** {@return the file with the own certificate and its intermediates} */
+    /** {@return the file with this process's certificate and its intermediates} */
     Path certificateFile();
 
     /** {@return the file with the trusted authorities} */
     Path authorityFile();
 
     /**
-     * Makes sense of what is in them.
-     *
-     * @param contents one for each of the paths
-     * @return the key and the certificates, which fit together
-     * @throws IOException if they make no sense, or not yet; the message names the file, and says what to do
+     * Parses the contents of the files.
+     * @param contents the content of each path, in order
+     * @return the key and the matching certificates
+     * @throws IOException if the files are invalid, possibly because they are still being written; the message names
+     *     the file and the remedy
      */
     Credentials read(List<byte[]> contents) throws IOException;
 }

@@ -40,7 +40,7 @@ final class TlsThreads implements Executor, AutoCloseable {
     }
 
     /** Runs a task periodically until this executor is closed. The task must not throw. */
-    @SuppressWarnings("FutureReturnValueIgnored") // the task throws nothing
+    @SuppressWarnings("FutureReturnValueIgnored") // The task does not throw.
     void repeat(Runnable task, Duration interval) {
         work.scheduleWithFixedDelay(task, interval.toMillis(), interval.toMillis(), TimeUnit.MILLISECONDS);
     }
@@ -63,7 +63,7 @@ final class TlsThreads implements Executor, AutoCloseable {
                     started.forEach(EventLoops::join); // a terminated executor's threads may still be exiting
                 } else {
                     LOG.warn(
-                            "a file with certificates is still being read after {} s; its thread is left behind",
+                            "a certificate file is still being read after {} s; abandoning its thread",
                             LAST_LOOK_SECONDS_MAX);
                 }
                 break;

@@ -14,37 +14,37 @@ import java.util.regex.Pattern;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
-/** Says for people why there is no TLS with the other side, which is "it". */
+/** Builds human-readable explanations of TLS failures. In the messages, "it" refers to the peer. */
 final class TlsTrouble {
 
-    /** What the other side has said, in the words of Java. */
+    /** Matches the JDK's message for a TLS alert received from the peer. */
     private static final Pattern ALERT = Pattern.compile("fatal alert: (\\w+)");
 
     private TlsTrouble() {}
 
-    /** {@return whether the other side seems to know nothing of TLS} */
+    /** {@return whether the peer appears not to use TLS} */
     static boolean isPlain(Throwable failure) {
         return failure instanceof NotSslRecordException || (alert(failure) == null && isClosed(failure));
     }
 
     /**
-     * Says what went wrong.
-     *
-     * @param failure what Netty or Java say
-     * @param own the certificate of this side
-     * @return a text without the other side's address
+     * Explains a TLS failure.
+     * @param failure the exception from Netty or the JDK
+     * @param own this process's certificate
+     * @return a message without the peer's address
      */
     static String text(Throwable failure, X509Certificate own) {
         String alert = alert(failure);
         if (failure instanceof NotSslRecordException) {
-            return "it speaks no TLS, and this side does: give it a certificate, too. While a cluster moves to TLS its members"
-                    + " have Tls.withPlainToo(true)";
+            return "it does not use TLS, but this side does: give it a certificate too. While a cluster"
+                    + " migrates to TLS, its members need Tls.withPlainToo(true)";
         } else if (alert != null) {
-            return "it refuses TLS with this side: " + meaning(alert, own) + ". Its log says more";
+            return "it rejected the TLS handshake: " + meaning(alert, own) + ". See its log for details";
         } else if (isClosed(failure)) {
-            return "it closed the connection before TLS was agreed on; its log may say why, or it speaks none";
+            return "it closed the connection during the TLS handshake; it may not use TLS, or its log may"
+                    + " give the reason";
         }
-        return "this side refuses TLS with it: " + why(failure);
+        return "this side rejected the TLS handshake: " + why(failure);
     }
 
     private static @Nullable String alert(Throwable failure) {
@@ -57,22 +57,25 @@ final class TlsTrouble {
                 || String.valueOf(failure.getMessage()).startsWith("Connection closed while SSL/TLS handshake");
     }
 
-    /** Java tells the other side little more than that it does not like a certificate; whose it is knows it better. */
+    /**
+     * Interprets an alert. The JDK's alerts reveal little more than that a certificate was rejected, so the likely
+     * cause is derived from this process's own certificate.
+     */
     private static String meaning(String alert, X509Certificate own) {
         return switch (alert) {
             case "certificate_unknown", "unknown_ca", "bad_certificate", "certificate_expired" ->
                 own.getNotAfter().toInstant().isBefore(Instant.now())
-                        ? "this side's certificate has expired, "
+                        ? "this side's certificate has expired, on "
                                 + own.getNotAfter().toInstant()
-                        : "it does not believe this side's certificate (" + alert + "). It must know the authority "
+                        : "it does not trust this side's certificate (" + alert + "). It must trust the CA "
                                 + CertificateNames.issuer(own);
-            case "certificate_required" -> "this side shows no certificate";
-            case "protocol_version" -> "the two have no version of TLS in common";
+            case "certificate_required" -> "this side presented no certificate";
+            case "protocol_version" -> "the two sides have no TLS version in common";
             default -> alert;
         };
     }
 
-    /** {@return why a certificate or a handshake is refused here} */
+    /** {@return why this side rejected a certificate or a handshake} */
     static String why(Throwable failure) {
         Throwable deepest = failure;
         for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
@@ -83,12 +86,12 @@ final class TlsTrouble {
             } else if (cause instanceof CertificateNotYetValidException) {
                 return "it is not valid yet (" + cause.getMessage() + "), or a clock is wrong";
             } else if (cause instanceof CertPathBuilderException) {
-                return "none of the authorities that are known here has signed it";
+                return "it was not signed by any trusted CA";
             }
             deepest = cause;
         }
         String message = String.valueOf(deepest.getMessage());
         boolean showsNone = message.endsWith("Empty client certificate chain");
-        return showsNone ? "it shows no certificate" : PeerText.oneLine(message);
+        return showsNone ? "it presented no certificate" : PeerText.oneLine(message);
     }
 }

@@ -8,15 +8,16 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What waits to be written to one connection. A frame is copied once, behind the others of its turn, into one buffer; the
- * flush hands the buffer to the event loop, so that a turn costs one hand-over and one system call, whatever it says.
+ * The outbound queue of one connection. Each frame is copied once, into a buffer with the other frames of its turn. A
+ * flush passes that buffer to the event loop, so a turn costs one thread handoff and one system call, however many
+ * frames it has.
  *
- * <p>Everything but {@link #connected} and {@link #disconnected} is called by one thread at a time.
+ * All methods except {@link #connected} and {@link #disconnected} are called by one thread at a time.
  */
-@SuppressWarnings("FutureReturnValueIgnored") // what fails closes the channel, and that is heard
+@SuppressWarnings("FutureReturnValueIgnored") // A failed operation closes the channel, and the close is handled.
 final class WriteQueue {
 
-    /** What became of a frame. */
+    /** The result of offering a frame. */
     enum Offer {
         QUEUED,
         NOT_CONNECTED,
@@ -24,12 +25,15 @@ final class WriteQueue {
     }
 
     private static final int BUFFER_BYTES_MIN = 1_024;
-    /** A turn that says more than this is handed over in parts: growing the buffer would copy it again and again. */
+    /**
+     * A turn that sends more than this is written in several parts, because growing the buffer would copy it
+     * repeatedly.
+     */
     private static final int BUFFER_BYTES_MAX = 256 * 1024;
 
     private final long bytesMax;
     private final CRC32C crc = new CRC32C();
-    /** Frames that were queued and are not written yet: in {@link #pending} and in the event loop. */
+    /** The size of the frames that are queued but not yet written, in {@link #pending} or in the event loop. */
     private final AtomicLong queuedBytes = new AtomicLong();
 
     private volatile @Nullable Channel channel;
@@ -40,29 +44,29 @@ final class WriteQueue {
         this.bytesMax = bytesMax;
     }
 
-    /** From now on frames go to this channel. Any thread. */
+    /** Sends subsequent frames to this channel. May be called from any thread. */
     void connected(Channel to) {
         channel = to;
     }
 
-    /** From now on frames are dropped, unless another channel has come since. Any thread. */
+    /** Drops subsequent frames, unless another channel has replaced this one. May be called from any thread. */
     void disconnected(Channel from) {
         if (channel == from) {
             channel = null;
         }
     }
 
-    /** {@return whether frames go anywhere} */
+    /** {@return whether the queue has a channel} */
     boolean isConnected() {
         return channel != null;
     }
 
-    /** {@return how many bytes wait} */
+    /** {@return the number of bytes that are queued but not yet written} */
     long queuedBytes() {
         return queuedBytes.get();
     }
 
-    /** {@return whether a flush has something to do} */
+    /** {@return whether there are frames to flush} */
     boolean hasPending() {
         return pending != null;
     }
@@ -91,7 +95,7 @@ final class WriteQueue {
         return Offer.QUEUED;
     }
 
-    /** Hands over what was offered. */
+    /** Passes the offered frames to the event loop. */
     void flush() {
         ByteBuf full = pending;
         if (full == null) {
@@ -108,13 +112,15 @@ final class WriteQueue {
         handOver(to, full);
     }
 
-    /** A long turn is on its way while it goes on: the other side hears that this one lives. */
+    /**
+     * Writes a buffer. A long turn is sent in parts while it continues, which shows the peer that this node is alive.
+     */
     private void handOver(Channel to, ByteBuf full) {
-        int bytes = full.readableBytes(); // now: afterwards the buffer is the event loop's
+        int bytes = full.readableBytes(); // Read before the write, after which the event loop owns the buffer.
         to.writeAndFlush(full).addListener(done -> queuedBytes.addAndGet(-bytes));
     }
 
-    /** Drops what was offered and not flushed. */
+    /** Drops the frames that were offered but not flushed. */
     void discard() {
         ByteBuf full = pending;
         if (full != null) {
