@@ -3,7 +3,7 @@ package dev.multipaxos.runtime.calls;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.runtime.loop.Room;
 
-/** The application wants a snapshot; answered with its slot. */
+/** The application's request for a snapshot. It completes with the slot of the snapshot. */
 public final class SnapshotCall extends Call<Long> {
 
     private final int node;
@@ -37,7 +37,7 @@ public final class SnapshotCall extends Call<Long> {
     public void fail(long slot, Throwable why) {
         fail(new PaxosException.SnapshotFailed(
                 "node " + node + " could not take a snapshot of slot " + slot + ": " + why.getMessage()
-                        + "; everything is as it was",
+                        + "; nothing was changed",
                 why));
     }
 

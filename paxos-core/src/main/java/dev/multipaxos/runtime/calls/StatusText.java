@@ -18,15 +18,17 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * A status on its way to an operator: a line for each value, its name, a space, the value. A reader passes over names
- * that it does not know, and a value that is missing is 0 or empty, so that members and operators of different versions
- * understand each other.
+ * The text encoding of a status that is sent to an operator. Each line holds a name, a space and a value. A reader
+ * ignores unknown names and treats a missing value as 0 or empty, so that members and operators of different versions
+ * are compatible.
  */
 public final class StatusText {
 
     private StatusText() {}
 
-    /** {@return a status as text; why a node has stopped is not in it, as that one answers nobody} */
+    /**
+     * {@return the status as text} The failure cause is omitted, because a stopped node does not respond to requests.
+     */
     public static String write(NodeStatus status) {
         List<String> fields = new ArrayList<>();
         put(fields, "role", status.role());
@@ -111,11 +113,8 @@ public final class StatusText {
     }
 
     /**
-     * Reads what {@link #write} wrote.
-     *
-     * @param text the text
-     * @return the status
-     * @throws IllegalArgumentException if it is none
+     * Parses the output of {@link #write}.
+     * @throws IllegalArgumentException if the text is not a valid status
      */
     public static NodeStatus read(String text) {
         Fields fields = new Fields(text);
@@ -200,12 +199,12 @@ public final class StatusText {
     private static String[] words(String line, int count) {
         String[] words = line.split(" ", count);
         if (words.length < count) {
-            throw new IllegalArgumentException("this is no status: " + line);
+            throw new IllegalArgumentException("malformed status line: " + line);
         }
         return words;
     }
 
-    /** What a text says. */
+    /** The parsed fields of a status text. */
     private static final class Fields {
         private final Map<String, List<String>> values = new HashMap<>();
         private final List<SnapshotTransfer> transfers = new ArrayList<>();
@@ -214,7 +213,7 @@ public final class StatusText {
             for (String line : text.lines().toList()) {
                 int space = line.indexOf(' ');
                 if (space < 0) {
-                    throw new IllegalArgumentException("this is no status: " + line);
+                    throw new IllegalArgumentException("malformed status line: " + line);
                 } else if (line.startsWith("transfer ")) {
                     List<Long> all = numbers(line.substring(space + 1));
                     transfers.add(new SnapshotTransfer(
@@ -232,7 +231,7 @@ public final class StatusText {
                     : Stream.of(list.split(",", -1)).map(Long::valueOf).toList();
         }
 
-        /** {@return the values of a name that has one line for each} */
+        /** {@return all values of a repeated field} */
         List<String> all(String name) {
             return values.getOrDefault(name, List.of());
         }

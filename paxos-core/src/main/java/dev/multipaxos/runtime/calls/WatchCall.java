@@ -14,9 +14,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A watch of the application's own state machine. Whatever it throws ends the watch alone.
- *
- * @param <T> what is watched
+ * A watch on the local state machine. An exception from its query or listener ends only the watch.
+ * @param <T> the type of the watched value
  */
 public final class WatchCall<T> implements Watch, Watches.Question, Mail<CallEvents> {
     private static final Logger LOG = LoggerFactory.getLogger(WatchCall.class);
@@ -53,13 +52,13 @@ public final class WatchCall<T> implements Watch, Watches.Question, Mail<CallEve
                 listener.accept(found);
             }
         } catch (Throwable thrown) {
-            LOG.error("a watch ends, since it threw; the node goes on", thrown);
+            LOG.error("closing a watch whose query or listener threw; the node continues", thrown);
             closed = true;
         }
         return !closed;
     }
 
-    /** Begins. A node that has stopped does not take it: nothing changes there any more. */
+    /** Registers the watch. On a stopped node, whose state no longer changes, the watch is closed instead. */
     public void begin() {
         closed |= !mailbox.add(this);
     }
@@ -68,7 +67,7 @@ public final class WatchCall<T> implements Watch, Watches.Question, Mail<CallEve
     public void close() {
         if (!closed) {
             closed = true;
-            mailbox.add(this); // to be forgotten
+            mailbox.add(this); // a closed watch is removed when it is delivered again
         }
     }
 }

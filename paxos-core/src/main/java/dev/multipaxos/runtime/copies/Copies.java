@@ -32,8 +32,8 @@ public final class Copies {
     private static final long AGAIN_NANOS = 3_600_000_000_000L;
 
     private static final String CAUSES =
-            "Either the memory of a machine is faulty, or the state machine does not depend on the log alone, but"
-                    + " on a clock, random numbers or its machine (docs/guide/differing-copies.md)";
+            "Either a machine has faulty memory, or the state machine is not deterministic and depends on a"
+                    + " clock, random numbers or its environment (docs/guide/differing-copies.md)";
 
     /** The operations that the node provides. */
     public interface Host {
@@ -50,7 +50,7 @@ public final class Copies {
         void differ(String what);
     }
 
-    /** What is compared. */
+    /** The kind of digest that is compared. */
     private enum Part {
         ANSWERS,
         STATE;
@@ -71,10 +71,10 @@ public final class Copies {
 
         String text(int self) {
             String where = part == Part.STATE
-                    ? "the state behind slot " + own.upTo()
-                    : "the answers of slots " + own.from() + " to " + own.upTo();
+                    ? "the state after slot " + own.upTo()
+                    : "the results of slots " + own.from() + " to " + own.upTo();
             StringJoiner values = new StringJoiner(", ", "members differ in " + where + ": nodes ", "");
-            camps.forEach(camp -> values.add(camp.nodes + " came to " + Long.toHexString(camp.value)));
+            camps.forEach(camp -> values.add(camp.nodes + " computed " + Long.toHexString(camp.value)));
             if (part == Part.STATE) {
                 return values.toString();
             }
@@ -84,7 +84,7 @@ public final class Copies {
                     .orElseThrow()
                     .nodes
                     .get(0);
-            return values + ". The first other answer is that to "
+            return values + ". The first differing result is that of "
                     + own.firstOther(Objects.requireNonNull(round.said.get(other)));
         }
     }
@@ -129,7 +129,10 @@ public final class Copies {
         hear(self, digest, round, nowNanos);
     }
 
-    /** Resets earlier agreement after a snapshot is restored, which like a restart may reorder equal state. */
+    /**
+     * Resets earlier agreement after a snapshot is restored. Like a restart, a restore may change the order in which
+     * equal state is encoded.
+     */
     public void restored() {
         agreed.clear();
     }
@@ -152,7 +155,7 @@ public final class Copies {
     private Round round(long upTo) {
         Round round = rounds.computeIfAbsent(upTo, slot -> new Round());
         if (rounds.size() > KEPT) {
-            rounds.pollFirstEntry(); // perhaps this one
+            rounds.pollFirstEntry(); // this may remove the round that was just added
         }
         return round;
     }
@@ -190,15 +193,15 @@ public final class Copies {
         }
         Difference difference = new Difference(part, own, camps, round);
         if (agrees) {
-            name(difference, "Who is not with the majority stops, or says why not", nowNanos);
+            name(difference, "Members that differ from the majority stop, or log why they continue", nowNanos);
         } else if (most == null) {
-            name(difference, "No majority agrees, so nobody stops", nowNanos);
+            name(difference, "No majority agrees, so no member stops", nowNanos);
         } else if (program.isKnown() && agreed.contains(part)) {
             stop(difference);
         } else { // another run may encode equal state differently, for example by object identity or host name
             name(
                     difference,
-                    "Node " + self + " goes on though most disagree with it, since "
+                    "Node " + self + " continues although the majority disagrees with it, because "
                             + (program.isKnown()
                                     ? "it has not agreed with them at any time since it was started"
                                     : "it is not known whether they run the same classes"),
@@ -248,9 +251,9 @@ public final class Copies {
         stopping = true;
         host.stop(new StorageRefused(
                 StorageRefused.Reason.DIFFERENT_STATE,
-                "node " + self + " has another state than a majority: " + difference.text(self) + ". " + CAUSES
+                "node " + self + " has diverged from the majority: " + difference.text(self) + ". " + CAUSES
                         + ". The directory of node " + self
-                        + " may hold the wrong state, too, and is not used again: let a new node take its place, with"
+                        + " may also hold the wrong state, and will not be used again: replace the node with"
                         + " members().replace(" + self + ", …)"));
     }
 }

@@ -73,7 +73,8 @@ public record Program(long id, boolean isKnown) {
             return new Program(id, true);
         } catch (IOException | RuntimeException | URISyntaxException e) {
             LOG.info(
-                    "it is not known which classes this process runs, so it does not stop over other answers: {}",
+                    "cannot determine which classes this process runs, so it will not stop if its results"
+                            + " diverge: {}",
                     e.toString());
             return new Program(crc(java + version), false);
         }
@@ -134,7 +135,7 @@ public record Program(long id, boolean isKnown) {
                 .order(ByteOrder.LITTLE_ENDIAN);
         while (bytes.hasRemaining()) {
             if (file.read(bytes, position + bytes.position()) < 0) {
-                throw new EOFException("the end of the file");
+                throw new EOFException("unexpected end of file");
             }
         }
         return bytes.flip();
@@ -146,7 +147,7 @@ public record Program(long id, boolean isKnown) {
             files = all.limit(FILES_MAX).toList();
         }
         if (files.size() == FILES_MAX) {
-            throw new IOException(directory + " is on the class path, and has too many files to be looked at");
+            throw new IOException(directory + " is on the class path, and has too many files to scan");
         }
         long sum = 0;
         for (Path file : files) {

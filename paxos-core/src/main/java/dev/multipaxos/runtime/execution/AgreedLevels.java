@@ -19,7 +19,7 @@ public final class AgreedLevels {
     private final int node;
     private final Levels own;
     private volatile Levels agreed = Levels.NONE;
-    private Levels stored = Levels.NONE; // in the state machine's own store, if it has one
+    private Levels stored = Levels.NONE; // the levels in the state machine's own store, if it has one
 
     /**
      * Starts with the levels that every version supports.
@@ -59,7 +59,7 @@ public final class AgreedLevels {
     public void check(String where, Levels needed) {
         if (!own.covers(needed)) {
             throw new IllegalStateException("node " + node + " " + lack(own, needed) + ". " + where
-                    + " says so, and the cluster never goes back behind it; nothing is lost");
+                    + " requires this, and the cluster never downgrades; no data is lost");
         }
     }
 
@@ -68,7 +68,10 @@ public final class AgreedLevels {
         return own.covers(needed);
     }
 
-    /** {@return what this node lacks, as described by {@link #lack(Levels, Levels)}} Any thread may call this. */
+    /**
+     * {@return the levels that this node lacks, described as by {@link #lack(Levels, Levels)}} Any thread may call
+     * this.
+     */
     public String lack(Levels needed) {
         return lack(own, needed);
     }
@@ -83,8 +86,7 @@ public final class AgreedLevels {
     }
 
     /**
-     * Describes what a node lacks, and how to fix that.
-     *
+     * Describes the levels that a node lacks, and the remedy.
      * @param own the levels that the node supports, which do not cover the required ones
      * @param needed the required levels
      * @return the end of a sentence whose subject is the node
@@ -92,12 +94,12 @@ public final class AgreedLevels {
     public static String lack(Levels own, Levels needed) {
         List<String> lacks = new ArrayList<>();
         if (own.version() < needed.version()) {
-            lacks.add("runs version " + own.version() + " of the application, and the cluster has gone on to version "
+            lacks.add("runs version " + own.version() + " of the application, but the cluster has moved to version "
                     + needed.version() + ": start it with version " + needed.version() + " or a later one");
         }
         if (own.level() < needed.level()) {
-            lacks.add("runs a version of the library that knows level " + own.level()
-                    + ", and the cluster has gone on to level " + needed.level()
+            lacks.add("runs a version of the library that supports level " + own.level()
+                    + ", but the cluster has moved to level " + needed.level()
                     + ": start it with the library of the other members, or a later one");
         }
         limit(lacks, "valueBytes", own.valueBytes(), needed.valueBytes());
@@ -107,8 +109,8 @@ public final class AgreedLevels {
 
     private static void limit(List<String> lacks, String name, int own, int needed) {
         if (own < needed) {
-            lacks.add("runs with Limits." + name + " " + (own == 0 ? "as the cluster was founded" : own)
-                    + ", and the cluster has gone on to " + needed + ": start it with " + needed + " or more");
+            lacks.add("runs with Limits." + name + " " + (own == 0 ? "as set at bootstrap" : own)
+                    + ", but the cluster has moved to " + needed + ": start it with " + needed + " or more");
         }
     }
 

@@ -11,26 +11,28 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Turns what the state machine answers into bytes. Where its codec cannot, the command is executed all the same, and only its caller
- * has to know: a mark stands for the answer, in the session table too, so that a command that comes again ends as it did the first
- * time, whoever leads by then. The mark is bytes like any answer, and older members carry it without knowing it.
+ * Encodes the state machine's results. If the codec fails, the command still counts as executed, and only its caller is
+ * notified. A marker then replaces the result, also in the session table, so that a retried command gets the same
+ * outcome under any leader. The marker is a byte string like any other result, so older members store it without
+ * recognizing it.
  *
- * <p>Owned by the thread that executes.
- *
- * @param <R> answers
+ * <p>Owned by the thread that executes the log.
+ * @param <R> the result type
  */
 final class Answers<R> {
     private static final Logger LOG = LoggerFactory.getLogger(Answers.class);
 
-    // Drawn by lot, and part of what is replicated: never changed. It begins with what is no text and no field.
+    // The marker was chosen at random. It is part of the replicated state, and must never change. Its first bytes are
+    // neither valid text nor a valid field.
     private static final long MARK_BEGIN = 0xffff_c1a8_0e5d_937bL;
     private static final long MARK_END = 0x2f86_d41c_a977_63e0L;
     private static final Bytes NULL = mark((byte) 1);
     private static final Bytes OTHER = mark((byte) 2);
 
     /**
-     * How deep a thread gets depends on its stack, and on what is compiled by then, so one member may fail where another does not. What
-     * does not fit here either, as an answer that holds itself, fits nowhere.
+     * The stack size for retrying an encoding that overflowed the stack. The possible depth depends on the stack size
+     * and on JIT compilation, so one member may fail where another succeeds. A result that overflows even this stack,
+     * such as a cyclic one, fails on every member.
      */
     private static final long LARGE_STACK_BYTES = 64L << 20;
 
@@ -50,23 +52,22 @@ final class Answers<R> {
     }
 
     /**
-     * Encodes the answer to a command.
-     *
-     * @param answer what {@code apply} gave
-     * @return its bytes, or those of which {@link #problem} knows
+     * Encodes the result of a command.
+     * @param answer the value that {@code apply} returned
+     * @return the encoded result, or a marker that {@link #problem} recognizes
      */
     Bytes encode(@Nullable R answer) {
         try {
             return encodeAnywhere(answer);
         } catch (Throwable thrown) {
             if (isOfTheMachine(thrown)) {
-                throw (Error) thrown; // another member, or this one when it is started again, has the answer
+                throw (Error) thrown; // another member, or this one after a restart, can encode the result
             }
             if (!complained) {
                 complained = true;
                 LOG.warn(
-                        "apply answered {}, which its codec cannot encode; the command is executed, its caller is told"
-                                + " so, and the node goes on. This is logged once",
+                        "apply returned {}, which the result codec cannot encode; the command was executed,"
+                                + " its caller is notified, and the node continues. This is logged once",
                         answer == null ? "null" : "a " + answer.getClass().getName(),
                         thrown);
             }
@@ -95,13 +96,8 @@ final class Answers<R> {
         }
     }
 
-    /**
-     * Encodes an answer, or lets through what its codec throws.
-     *
-     * @param answer what the state machine gave
-     * @return its bytes
-     */
-    @SuppressWarnings("NullAway") // a codec is asked for null, and may refuse it
+    /** Encodes a result, and propagates any exception from the codec. */
+    @SuppressWarnings("NullAway") // null is passed to the codec, which may reject it
     Bytes encodeOrThrow(@Nullable R answer) {
         Bytes encoded;
         try {
@@ -113,27 +109,31 @@ final class Answers<R> {
             InterruptFlag.clear();
         }
         if (encoded == null) {
-            throw new IllegalStateException(codec.getClass().getName() + " encoded an answer as null");
+            throw new IllegalStateException(codec.getClass().getName() + " encoded a result as null");
         }
         return encoded;
     }
 
-    /** {@return whether it says nothing of the answer, but that this process has no memory left, or lacks a class} */
+    /**
+     * {@return whether the failure is caused by this process (lack of memory or a missing class), not by the result}
+     */
     private static boolean isOfTheMachine(Throwable thrown) {
         return thrown instanceof LinkageError
                 || (thrown instanceof VirtualMachineError && !(thrown instanceof StackOverflowError));
     }
 
-    /** {@return what its caller is told where these bytes stand for an answer that has none; else null} */
+    /**
+     * {@return the error message for the caller if the bytes are the marker of an unencodable result; otherwise null}
+     */
     static @Nullable String problem(Bytes answer) {
         if (answer.length() != NULL.length()) {
             return null;
         } else if (answer.equals(NULL)) {
-            return "the command was executed, but apply answered null, and the codec of answers cannot encode that: answer"
-                    + " something else, or let its encode take null";
+            return "the command was executed, but apply returned null, which the result codec cannot"
+                    + " encode: return another value, or make the codec accept null";
         } else if (answer.equals(OTHER)) {
-            return "the command was executed, but the codec of answers threw for what apply answered: the log of the members"
-                    + " says what";
+            return "the command was executed, but the result codec threw for the value that apply"
+                    + " returned: see the members' logs for the exception";
         }
         return null;
     }

@@ -22,15 +22,15 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * Runs the state machine: executes chosen slots in order, and each read as soon as its slot is executed. The loop says many
- * things and hands them over once a turn; the progress goes back as one number.
+ * Runs the state machine: executes chosen slots in order, and runs each read as soon as its slot is executed. The event
+ * loop queues tasks and passes them on once per turn. Progress is reported back as a single slot number.
  *
- * <p>What waits here is bounded by the loop, which stops taking values off the wire while {@link #backlogBytes} is too large.
+ * <p>The loop bounds the queue: it stops accepting values from the network while {@link #backlogBytes} is too large.
  */
 public final class Applier implements Job {
     private static final Logger LOG = NodeLog.of(Applier.class);
 
-    /** What the loop hands over. */
+    /** A task that the event loop has queued. */
     private interface Task {
         void run(Applier apply);
     }
@@ -55,7 +55,7 @@ public final class Applier implements Job {
         }
     }
 
-    /** Something else that is to be done on this thread. */
+    /** Any other work that must run on the apply thread. */
     private record Other(Runnable work) implements Task {
         @Override
         public void run(Applier apply) {
@@ -63,7 +63,7 @@ public final class Applier implements Job {
         }
     }
 
-    /** A snapshot is wanted of what is executed by now, if that is above this slot. */
+    /** A request to capture the current state for a snapshot, if the last executed slot is after {@code above}. */
     private record Capture(Consumer<CapturedState> writer, long above) implements Task {
         @Override
         public void run(Applier apply) {
@@ -71,7 +71,7 @@ public final class Applier implements Job {
         }
     }
 
-    /** The slot is wanted that the state machine's own store cannot lose. */
+    /** A request for the last slot that is durable in the state machine's own store. */
     private record AskStored() implements Task {
         @Override
         public void run(Applier apply) {
@@ -79,7 +79,7 @@ public final class Applier implements Job {
         }
     }
 
-    /** The state machine's own store cannot lose this slot any more. */
+    /** Reports that this slot is durable in the state machine's own store. */
     record Stored(long slot) implements Mail<ExecutionEvents> {
         @Override
         public void deliverTo(ExecutionEvents loop) {
@@ -87,7 +87,7 @@ public final class Applier implements Job {
         }
     }
 
-    /** The ids of the open sessions are wanted. */
+    /** A request for the ids of the open sessions. */
     private record AskSessions() implements Task {
         @Override
         public void run(Applier apply) {
@@ -95,7 +95,7 @@ public final class Applier implements Job {
         }
     }
 
-    /** The sessions that were open behind the slot that was executed last. */
+    /** The sessions that were open after the last executed slot. */
     private record OpenSessions(List<Long> ids) implements Mail<ExecutionEvents> {
         @Override
         public void deliverTo(ExecutionEvents loop) {
@@ -103,7 +103,7 @@ public final class Applier implements Job {
         }
     }
 
-    /** A snapshot came from a member, or one of this node's own can be read again. */
+    /** A request to restore a snapshot that came from a member, or a local snapshot that has become readable again. */
     private record Install(SnapshotStore.Id id) implements Task {
         @Override
         public void run(Applier apply) {
@@ -111,7 +111,7 @@ public final class Applier implements Job {
         }
     }
 
-    /** There is a snapshot of all that is executed. */
+    /** Reports that a snapshot already covers all executed slots. */
     public record Unchanged(long slot) implements Mail<ExecutionEvents> {
         @Override
         public void deliverTo(ExecutionEvents loop) {
@@ -119,7 +119,7 @@ public final class Applier implements Job {
         }
     }
 
-    /** The state machine has failed to capture its state. */
+    /** Reports that the state machine failed to capture its state. */
     public record NotCaptured(long slot, RuntimeException why) implements Mail<ExecutionEvents> {
         @Override
         public void deliverTo(ExecutionEvents loop) {
@@ -127,7 +127,7 @@ public final class Applier implements Job {
         }
     }
 
-    /** A read was run, and must not be answered with what it found. */
+    /** Reports a read that has run, but whose result must not be returned. */
     public record NotAnswered(ReadTask read) implements Mail<ExecutionEvents> {
         @Override
         public void deliverTo(ExecutionEvents loop) {
@@ -135,7 +135,7 @@ public final class Applier implements Job {
         }
     }
 
-    /** The state machine is what such a snapshot says. */
+    /** Reports that the state machine was restored from this snapshot. */
     public record Installed(SnapshotRestorer.Restored snapshot) implements Mail<ExecutionEvents> {
         @Override
         public void deliverTo(ExecutionEvents loop) {
@@ -143,7 +143,7 @@ public final class Applier implements Job {
         }
     }
 
-    /** A witness keeps such a snapshot. */
+    /** Reports that a witness has stored this snapshot. */
     public record Kept(SnapshotRestorer.Restored snapshot) implements Mail<ExecutionEvents> {
         @Override
         public void deliverTo(ExecutionEvents loop) {
@@ -151,7 +151,7 @@ public final class Applier implements Job {
         }
     }
 
-    /** Such a snapshot was not restored: it is not needed any more, or cannot be read. Nothing was changed. */
+    /** Reports that this snapshot was not restored, because it is obsolete or unreadable. The state is unchanged. */
     public record NotInstalled(SnapshotStore.Id id) implements Mail<ExecutionEvents> {
         @Override
         public void deliverTo(ExecutionEvents loop) {
@@ -159,12 +159,12 @@ public final class Applier implements Job {
         }
     }
 
-    /** Progress is published at least once in so many slots. */
+    /** The maximum number of slots that are executed before progress is published. */
     private static final int PUBLISH_SLOTS = 64;
 
     private static final int SLOT_OVERHEAD_BYTES = 64;
 
-    /** Reads that were given up are looked for when at least so many wait. */
+    /** The minimum number of waiting reads at which abandoned reads are purged. */
     private static final int WAITING_MIN = 1_024;
 
     private final SlotExecution execution;
@@ -178,26 +178,24 @@ public final class Applier implements Job {
     private volatile boolean wakes = true;
     private final AtomicLong backlogBytes = new AtomicLong();
     private volatile long executedUpTo;
-    private volatile long keptUpTo; // by a witness: the end of the newest snapshot
+    private volatile long keptUpTo; // on a witness, the last slot of the newest snapshot
 
-    private volatile long executed; // set by this thread alone
+    private volatile long executed; // written only by the apply thread
 
-    // this thread's
+    // The following fields are owned by the apply thread.
     private final ArrayDeque<Task> taken = new ArrayDeque<>();
-    private long installed; // the end of the last snapshot that was restored in this life
+    private long installed; // the last slot of the snapshot most recently restored in this run
     private final PriorityQueue<Read> waiting = new PriorityQueue<>(Comparator.comparingLong(Read::slot));
     private int waitingMax = WAITING_MIN;
-    private StateMachine.@Nullable Context at; // for reads, of the slot that it names
+    private StateMachine.@Nullable Context at; // the cached context for reads at its slot
 
     /**
-     * Begins.
-     *
-     * @param execution what executes
-     * @param snapshots restores a snapshot
-     * @param executed the last slot that is executed already
-     * @param awaiting are told what becomes of their commands
-     * @param mailbox where progress is told
-     * @param meters want to know how long a slot takes
+     * Creates the applier.
+     * @param snapshots restores snapshots
+     * @param executed the last slot that is already executed
+     * @param awaiting receives the results of the commands
+     * @param mailbox receives progress and other events for the loop
+     * @param meters record the time that each slot takes
      */
     public Applier(
             SlotExecution execution,
@@ -215,19 +213,21 @@ public final class Applier implements Job {
         this.meters = meters;
     }
 
-    // ---- the loop says
+    // ---- called by the event loop
 
     public void execute(long slot, Value value) {
         backlogBytes.addAndGet(value.bytes() + SLOT_OVERHEAD_BYTES);
         tasks.say(new Execute(slot, value));
     }
 
-    /** Runs a read once a slot is executed; it comes back as {@link NotAnswered} if it may not answer then. */
+    /**
+     * Runs a read once a slot is executed. If its result must not be returned, the loop receives {@link NotAnswered}.
+     */
     public void read(long slot, ReadTask read, BooleanSupplier mayAnswer) {
         tasks.say(new Read(slot, read, mayAnswer));
     }
 
-    /** Has a question asked now, and again when something has changed; one that is over is forgotten. */
+    /** Runs a watch's query now, and again after each change. A watch that has ended is removed. */
     public void watch(Watches.Question question) {
         run(() -> {
             if (question.look(at())) {
@@ -238,47 +238,49 @@ public final class Applier implements Job {
         });
     }
 
-    /** Has something done between two slots. */
+    /** Runs a task on the apply thread, between two slots. */
     public void run(Runnable work) {
         tasks.say(new Other(work));
     }
 
-    /** Has something done before whatever is said next. The thread is not woken for it, unless by {@link #hurry}. */
+    /** Runs a task before any task that is queued later. Only {@link #hurry} wakes the thread for this task alone. */
     public void runBeforeNext(Runnable work) {
         tasks.mention(new Other(work));
     }
 
-    /** What waits for the next thing to be said goes with the next hand-over in any case. Now and then. */
+    /** Makes the next handoff include the tasks from {@link #runBeforeNext}. Called periodically. */
     public void hurry() {
         tasks.hurry();
     }
 
     /**
-     * Wants the state, to make a snapshot of it.
-     *
-     * @param writer gets it, unless {@link ExecutionEvents#onUnchanged} or {@link ExecutionEvents#onNotCaptured} says why not
-     * @param above the slot above which something must have been executed
+     * Requests a capture of the state for a snapshot.
+     * @param writer receives the state, unless {@link ExecutionEvents#onUnchanged} or {@link
+     *     ExecutionEvents#onNotCaptured} is reported instead
+     * @param above the state is captured only if a slot after this one has been executed
      */
     public void capture(Consumer<CapturedState> writer, long above) {
         tasks.say(new Capture(writer, above));
     }
 
-    /** {@return whether this node keeps the log only, and the snapshots of others} */
+    /** {@return whether this node is a witness, which stores only the log and other members' snapshots} */
     public boolean isWitness() {
         return snapshots.execution().isWitness();
     }
 
-    /** Begins with a snapshot of this slot. Before the thread runs. */
+    /** Sets the slot of the initial snapshot. Must be called before the thread starts. */
     public void begin(long snapshot) {
         keptUpTo = snapshot;
     }
 
-    /** {@return a member's snapshot is of use here if it ends behind this slot; any thread} */
+    /**
+     * {@return the slot after which a member's snapshot must end to be useful to this node} Any thread may call this.
+     */
     public long covered() {
         return isWitness() ? keptUpTo : executedUpTo;
     }
 
-    /** {@return whether the state machine does something with timers or ended sessions} */
+    /** {@return whether the state machine uses timers or session-end events} */
     public boolean usesEvents() {
         return snapshots.execution().usesEvents();
     }
@@ -288,63 +290,66 @@ public final class Applier implements Job {
         return snapshots.execution().isDurable();
     }
 
-    /** Wants to know what the state machine's own store cannot lose; answered by {@link Stored}. */
+    /** Requests the last durable slot of the state machine's own store. The response is {@link Stored}. */
     public void askStored() {
         tasks.say(new AskStored());
     }
 
-    /** Wants to know which sessions are open; answered by {@link ExecutionEvents#onOpenSessions}. */
+    /** Requests the ids of the open sessions. The response is {@link ExecutionEvents#onOpenSessions}. */
     public void askSessions() {
         tasks.say(new AskSessions());
     }
 
-    /** Wants a snapshot to be restored; answered by {@link Installed}, or by {@link NotInstalled}. */
+    /** Requests that a snapshot be restored. The response is {@link Installed} or {@link NotInstalled}. */
     public void install(SnapshotStore.Id id) {
         tasks.say(new Install(id));
     }
 
-    /** Says whether the loop is woken when more is executed. If not, it finds that out in its next turn. */
+    /** Sets whether progress wakes the loop. If not, the loop sees the progress in its next turn. */
     public void wakeLoop(boolean isWanted) {
         if (wakes != isWanted) {
             wakes = isWanted;
         }
     }
 
-    /** Hands over what was said. */
+    /** Passes the queued tasks to the apply thread. */
     public void handOver() {
         tasks.push();
     }
 
-    /** {@return the bytes of the slots that wait to be executed; any thread} */
+    /** {@return the bytes of the slots that wait to be executed} Any thread may call this. */
     public long backlogBytes() {
         return backlogBytes.get();
     }
 
-    /** {@return the last slot that is executed; any thread} */
+    /** {@return the last executed slot that was published} Any thread may call this. */
     public long executedUpTo() {
         return executedUpTo;
     }
 
-    /** {@return the same, also of slots that are not told of yet: they are, some at a time; any thread} */
+    /**
+     * {@return the last executed slot, even if it is not published yet} Progress is published only every few slots. Any
+     * thread may call this.
+     */
     public long finishedUpTo() {
         return executed;
     }
 
     /**
-     * {@return the same, or the slot that is being executed if a caller knows it already; any thread} Nobody who has an
-     * answer must be shown an earlier slot.
+     * {@return the last executed slot, or the slot being executed if a caller already has a result from it} A caller
+     * that has a result must never see an earlier slot. Any thread may call this.
      */
     public long shownUpTo() {
         return Math.max(executed, awaiting.answeredUpTo());
     }
 
-    /** Ends the thread after what it is executing; what waits is left. Any thread. */
+    /** Stops the thread after the current task, and abandons the queued tasks. Any thread may call this. */
     public void finish() {
         stopping = true;
         tasks.finish();
     }
 
-    // ---- this thread
+    // ---- called by the apply thread
 
     @Override
     public boolean runsApplicationCode() {
@@ -363,17 +368,17 @@ public final class Applier implements Job {
         return more && !stopping;
     }
 
-    /** {@return whether something was handed over and not taken yet; any thread} */
+    /** {@return whether tasks were passed to the apply thread and not yet taken} Any thread may call this. */
     public boolean hasTasks() {
         return !tasks.isEmpty();
     }
 
-    /** {@return whether something waits to be done} */
+    /** {@return whether any task is waiting to run} */
     public boolean hasWork() {
         return !taken.isEmpty() || !tasks.isEmpty();
     }
 
-    /** Does what waits, in order, but no more than so many things. */
+    /** Runs up to {@code most} waiting tasks, in order. */
     public void work(int most) {
         tasks.poll(taken);
         workOff(most);
@@ -382,13 +387,13 @@ public final class Applier implements Job {
     private void workOff(int most) {
         for (int left = Math.min(most, taken.size()); left > 0 && !stopping; left--) {
             taken.remove().run(this);
-            Thread.interrupted(); // a query or a callback may have left it set, and the next file would be closed by it
+            Thread.interrupted(); // a query or callback may have left the interrupt flag set, which would close a file
         }
         awaiting.flush();
         publish();
         meters.tellForces();
         Watches watches = snapshots.execution().watches();
-        if (!watches.isEmpty()) { // last: commands do not wait for them
+        if (!watches.isEmpty()) { // watches run last, so that they do not delay commands
             watches.look(at());
         }
     }
@@ -396,10 +401,10 @@ public final class Applier implements Job {
     private void onExecute(long slot, Value value) {
         backlogBytes.addAndGet(-(value.bytes() + SLOT_OVERHEAD_BYTES));
         if (slot <= installed) {
-            return; // handed over before the loop knew of the snapshot, in which it is
+            return; // the snapshot covers this slot, which was queued before the loop learned of the snapshot
         }
         if (slot != executed + 1) {
-            throw new IllegalStateException("slot " + slot + " came to be executed after slot " + executed);
+            throw new IllegalStateException("slot " + slot + " is out of order: the last executed slot is " + executed);
         }
         Meters.Begun begun = meters.apply();
         awaiting.executes(slot);
@@ -445,7 +450,8 @@ public final class Applier implements Job {
             captured = snapshots.execution().capture(executed);
         } catch (RuntimeException e) {
             LOG.warn(
-                    "`snapshot` of the state machine threw behind slot {}; the node goes on without a new snapshot",
+                    "`snapshot` of the state machine threw after slot {}; the node continues without a new"
+                            + " snapshot",
                     executed,
                     e);
             mailbox.add(new NotCaptured(executed, e));
@@ -470,21 +476,24 @@ public final class Applier implements Job {
             }
             restored = snapshots.restore(id);
         } catch (StorageException e) {
-            LOG.warn("a snapshot cannot be used, and the state machine stays as it is: {}", e.getMessage());
+            LOG.warn("a snapshot cannot be used, so the state machine is unchanged: {}", e.getMessage());
             mailbox.add(new NotInstalled(id));
             return;
         }
         LOG.info("restored a snapshot of slot {}, {} bytes; was at slot {}", id.slot(), id.bytes(), executed);
-        awaiting.skipped(); // before any command is executed behind it
+        awaiting.skipped(); // before any command after the snapshot is executed
         executed = id.slot();
         installed = executed;
         keptUpTo = executed;
         runWaiting();
-        mailbox.add(new Installed(restored)); // before the number shows it: see EventLoop.turn
+        mailbox.add(new Installed(restored)); // before the slot is published: see EventLoop.turn
         publish();
     }
 
-    /** Keeps a read for its slot, which may be long in coming, or never come: those given up meanwhile must not pile up. */
+    /**
+     * Queues a read until its slot is executed. That may take long or never happen, so abandoned reads are purged to
+     * keep them from piling up.
+     */
     private void await(Read read) {
         if (waiting.size() >= waitingMax) {
             waiting.removeIf(other -> other.read().isOver());
@@ -493,7 +502,7 @@ public final class Applier implements Job {
         waiting.add(read);
     }
 
-    /** {@return how many reads wait for their slot; only when the thread has ended} */
+    /** {@return the number of reads that wait for their slot} Call this only after the thread has ended. */
     public int waitingReads() {
         return waiting.size();
     }

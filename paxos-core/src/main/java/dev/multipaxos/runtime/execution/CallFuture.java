@@ -51,10 +51,10 @@ public final class CallFuture<T> extends CompletableFuture<T> {
 
     private void checkWait() {
         if (!isDone() && endsHere.getAsBoolean()) {
-            throw new IllegalStateException("a call of a node would never end: it is waited for on "
+            throw new IllegalStateException("a call of a node would never end: it is awaited on "
                     + Thread.currentThread().getName()
-                    + ", the thread that has to end it. Chain what comes next (thenCompose, thenAccept),"
-                    + " or wait on another thread (thenAcceptAsync, whenCompleteAsync)");
+                    + ", the thread that must complete it. Chain the next step (thenCompose, thenAccept), or"
+                    + " wait on another thread (thenAcceptAsync, whenCompleteAsync)");
         }
     }
 }

@@ -12,14 +12,13 @@ import java.io.OutputStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All that is replicated, as it was behind one slot, to be written while the slots behind it are executed.
- *
- * @param slot the last slot that was executed
+ * The complete replicated state as of one slot. It is written to a snapshot while later slots are executed.
+ * @param slot the last executed slot
  * @param sessions the session table
- * @param levels what all members can read
- * @param members what the log says of the members; null: they are the founders
+ * @param levels the feature levels that all members support
+ * @param members the membership according to the log; null if it is still the initial one
  * @param instanceId the instance id of the cluster
- * @param application what the state machine captured
+ * @param application the state that the state machine captured
  */
 public record CapturedState(
         long slot,
@@ -29,16 +28,15 @@ public record CapturedState(
         long instanceId,
         Snapshot application) {
 
-    /** The slot that the founders decide first. Others are named in the header. */
+    /** The first slot that the initial members decide. Later memberships are stored in the header. */
     static final long FOUNDING_SLOT = 1;
 
     /**
-     * Writes it, from the first byte to the last; no more of it is in memory than was captured.
-     *
-     * @param out where to, buffered
-     * @param founding who decides about the slots above
-     * @param nowMillis the time of day
-     * @throws IOException if {@code out} fails, or the state machine does
+     * Streams the snapshot, without holding more in memory than the captured state.
+     * @param out the destination, which must be buffered
+     * @param founding the bootstrap configuration
+     * @param nowMillis the wall-clock time
+     * @throws IOException if {@code out} or the state machine fails
      */
     public void writeTo(OutputStream out, FoundingRecord founding, long nowMillis) throws IOException {
         int count = sessions.sessions().size();

@@ -22,7 +22,7 @@ public final class ChosenMembers {
 
     private Register founded;
     private volatile Register now;
-    private Register stored; // in the state machine's own store, if it has one
+    private Register stored; // the membership in the state machine's own store, if it has one
 
     /**
      * Starts with the membership of an empty log.

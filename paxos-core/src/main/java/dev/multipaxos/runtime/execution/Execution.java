@@ -23,14 +23,13 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Executes chosen values: log time, sessions, the state machine, in this order ({@code docs/internals/protocol.md}
- * §10). Used by the replay of a journal and then by the apply thread, never at the same time.
+ * Executes chosen values by updating log time, the sessions and the state machine, in this order ({@code
+ * docs/internals/protocol.md} §10). Used first by the journal replay and then by the apply thread, never concurrently.
  *
- * <p>What the application leaves behind on the thread ends with its call: with the interrupt flag set, the next read or
+ * <p>The interrupt flag is cleared after each call into the application, because otherwise the thread's next read or
  * write would close its file.
- *
- * @param <C> commands
- * @param <R> their answers
+ * @param <C> the command type
+ * @param <R> the result type
  */
 public final class Execution<C, R> implements SlotExecution {
 
@@ -47,14 +46,14 @@ public final class Execution<C, R> implements SlotExecution {
     private final StateIdentity identity = new StateIdentity();
     private final Watches watches = new Watches();
     private final LogEvents events;
-    private @Nullable Intervals intervals; // none while a journal is replayed
+    private @Nullable Intervals intervals; // null while the journal is replayed
     private volatile int sessionCount;
     private volatile long answerBytes;
     private volatile long logTimeMillis;
     private volatile long timerMillis = LogEvents.NEVER;
     private volatile long oldestSessionUseMillis = Long.MAX_VALUE;
 
-    /** For a node that is told no version, and whose members never change. */
+    /** Creates an instance for a node without an application version, whose members never change. */
     public Execution(StateMachine<C, R> stateMachine, Codec<C> commands, Codec<R> answers, Sessions sessions) {
         this(
                 stateMachine,
@@ -87,11 +86,10 @@ public final class Execution<C, R> implements SlotExecution {
     }
 
     /**
-     * Opens the state machine's own store, if it has one. First of all.
-     *
-     * @return the last slot that it holds; 0 if it is new, or if there is none; {@link DurableStateMachine#LOST} or
-     *     {@link DurableStateMachine#EXISTING_DATA}
-     * @throws IOException if it cannot be read, or does not hold what it was given
+     * Opens the state machine's own store, if it has one. Must be called first.
+     * @return the last slot in the store; 0 if the store is new or there is none; or {@link DurableStateMachine#LOST}
+     *     or {@link DurableStateMachine#EXISTING_DATA}
+     * @throws IOException if the store cannot be read, or its contents are inconsistent
      */
     public long open() throws IOException {
         if (durable == null) {
@@ -101,8 +99,8 @@ public final class Execution<C, R> implements SlotExecution {
         long slot = durable.open(entries::add);
         Thread.interrupted();
         if (slot < DurableStateMachine.EXISTING_DATA || (slot <= 0 && !entries.isEmpty())) {
-            throw new IOException("the state machine's store says that it holds slot " + slot + ", with "
-                    + entries.size() + " entries of the library's");
+            throw new IOException("the state machine's store is inconsistent: it reports slot " + slot + ", with "
+                    + entries.size() + " entries of the library");
         }
         identity.storeOpened(slot, entries);
         sessions.restore(members.restore(levels.restore(entries)));
@@ -110,22 +108,24 @@ public final class Execution<C, R> implements SlotExecution {
         return slot;
     }
 
-    /** From now on what the state machine comes to is summed up. Before the thread runs that executes. */
+    /** Enables digests of the state machine's results and state. Must be called before the apply thread starts. */
     public void sumUpBy(Intervals by) {
         intervals = by;
     }
 
-    /** {@return whether the state machine has a store of its own, and needs no snapshot for this node's sake} */
+    /**
+     * {@return whether the state machine has its own store, so that this node needs no snapshots for its own recovery}
+     */
     public boolean isDurable() {
         return durable != null;
     }
 
-    /** {@return whether this node keeps the log only} */
+    /** {@return whether this node is a witness, which keeps only the log} */
     public boolean isWitness() {
         return stateMachine.wrapped() instanceof Stateless;
     }
 
-    /** {@return the last slot that the state machine's own store cannot lose; 0 if it has none} */
+    /** {@return the last slot that is durable in the state machine's own store; 0 if it has no store} */
     long durableSlot() {
         return durable == null ? 0 : durable.durableSlot();
     }
@@ -176,7 +176,7 @@ public final class Execution<C, R> implements SlotExecution {
             at.session = events.told(command.session());
             execute(at, command, outcomes);
             events.ended(at, sessions.takeEnded());
-            Thread.interrupted(); // the state machine, a codec or a callback may have left it set
+            Thread.interrupted(); // the state machine, a codec or a callback may have left the interrupt flag set
         }
         publish();
     }
@@ -200,7 +200,7 @@ public final class Execution<C, R> implements SlotExecution {
             case CLOSE ->
                 outcomes.ended(
                         command, sessions.close(command.session()) ? Status.OK : Status.SESSION_EXPIRED, Bytes.EMPTY);
-            case RAISE -> levels.raise(at.slot(), command.payload()); // nobody waits for an answer
+            case RAISE -> levels.raise(at.slot(), command.payload()); // no caller waits for a result
             case APPLY -> {
                 switch (sessions.judge(command.session(), command.sequence(), command.acknowledgedBelow())) {
                     case EXECUTE -> {
@@ -231,8 +231,8 @@ public final class Execution<C, R> implements SlotExecution {
     }
 
     /**
-     * What the codec or the state machine throws here stops the node: to skip the command would be to disagree with the
-     * others.
+     * Applies a command. An exception from the codec or the state machine stops the node, because skipping the command
+     * would make this replica diverge.
      */
     private Bytes apply(StateMachine.Context at, CommandReader command) {
         C decoded;
@@ -251,8 +251,8 @@ public final class Execution<C, R> implements SlotExecution {
         } catch (Throwable thrown) {
             throw new IllegalStateException(
                     "apply threw at " + named(at, command) + ": " + thrown + ". " + remedy(thrown)
-                            + "correct apply on all members, so that it answers this command, with a refusal if need be, and start"
-                            + " them again: the command is executed once more, and nothing is lost",
+                            + "correct apply on all members so that it returns a result for this command, a rejection"
+                            + " if necessary, and restart them: the command is executed again, and nothing is lost",
                     thrown);
         }
         if (!watches.isEmpty()) {
@@ -269,7 +269,10 @@ public final class Execution<C, R> implements SlotExecution {
         }
     }
 
-    /** Whatever is thrown over a topic costs some queries more, and is no reason to stop. */
+    /**
+     * Returns the topic, or null if the state machine throws. That only causes extra queries, so the node does not
+     * stop.
+     */
     private @Nullable String topic(C commandOrQuery) {
         try {
             return stateMachine.topic(commandOrQuery);
@@ -279,10 +282,9 @@ public final class Execution<C, R> implements SlotExecution {
     }
 
     /**
-     * Finds out what a client's query is about. Apply thread.
-     *
-     * @param query a query that was answered
-     * @return its topic; null: it may be everything
+     * Returns the topic of a client's query. Apply thread only.
+     * @param query a query that has already run
+     * @return the topic; null if any change may affect the query
      */
     public @Nullable String topicOf(Bytes query) {
         try {
@@ -292,7 +294,7 @@ public final class Execution<C, R> implements SlotExecution {
         }
     }
 
-    /** {@return the questions that are asked again when something changes; apply thread} */
+    /** {@return the queries that run again after a change} Apply thread only. */
     public Watches watches() {
         return watches;
     }
@@ -304,7 +306,7 @@ public final class Execution<C, R> implements SlotExecution {
         }
         return thrown instanceof VirtualMachineError
                 ? "If the node lacks memory or stack, start it again with more (-Xmx, -Xss). Otherwise "
-                : "Other members that run the same code stop at this command, too, and so does each start: ";
+                : "Other members that run the same code also stop at this command, and so does every" + " restart: ";
     }
 
     private static String named(StateMachine.Context at, CommandReader command) {
@@ -313,10 +315,9 @@ public final class Execution<C, R> implements SlotExecution {
     }
 
     /**
-     * Captures what is replicated, between two slots; lets through what the state machine throws.
-     *
-     * @param slot the last slot that was executed
-     * @return what later slots do not change
+     * Captures the replicated state between two slots. Exceptions from the state machine are propagated.
+     * @param slot the last executed slot
+     * @return a state that later slots do not modify
      */
     public CapturedState capture(long slot) {
         return new CapturedState(
@@ -329,16 +330,13 @@ public final class Execution<C, R> implements SlotExecution {
     }
 
     /**
-     * Becomes what was captured, perhaps on another member.
-     *
-     * @param header what the snapshot began with
-     * @param in stands before the sessions
-     * @throws WireException if the sessions make no sense; nothing was changed
-     * @throws IllegalStateException if this node cannot read what all can where the snapshot was taken; nothing was
-     *     changed
-     * @throws IOException if {@code in} fails before the state machine has seen any of it; nothing was changed
-     * @throws IllegalStateException if the state machine failed over it: it is neither what it was nor what the
-     *     snapshot says
+     * Replaces the state with a snapshot, which may come from another member.
+     * @param header the snapshot's header
+     * @param in the snapshot, positioned before the sessions
+     * @throws WireException if the sessions are invalid; nothing was changed
+     * @throws IOException if {@code in} fails before the state machine has read from it; nothing was changed
+     * @throws IllegalStateException if this node does not support the snapshot's levels, in which case nothing was
+     *     changed; or if the state machine failed to restore the snapshot, which leaves the state undefined
      */
     public void restore(SnapshotPart.Header header, InputStream in) throws IOException {
         sessions.restore(header, in);
@@ -355,9 +353,9 @@ public final class Execution<C, R> implements SlotExecution {
             }
         } catch (IOException | RuntimeException e) {
             throw new IllegalStateException(
-                    "the state machine could not be set to the snapshot of slot " + header.slot()
-                            + ", and is neither that nor what it was before: " + e.getMessage()
-                            + ". If its code is right, start the node again",
+                    "the state machine could not be restored from the snapshot of slot " + header.slot()
+                            + ", and its state is now undefined: " + e.getMessage()
+                            + ". If its code is correct, start the node again",
                     e);
         } finally {
             Thread.interrupted();
@@ -370,24 +368,23 @@ public final class Execution<C, R> implements SlotExecution {
     }
 
     /**
-     * Tries to decode a command before it enters the log: what is chosen and cannot be decoded would stop every member.
-     * A client can send anything at all, and a member may run a newer version of the application than this one. Any
-     * thread, as a codec.
-     *
-     * @param node this node, for the text
-     * @param payload the command
-     * @return why it cannot be decoded; null if it can
+     * Checks that a command can be decoded before it enters the log, because a chosen command that cannot be decoded
+     * would stop every member. A client can send arbitrary bytes, and another member may run a newer version of the
+     * application. Like the codec, this may be called by any thread.
+     * @param node this node's id, for the error message
+     * @param payload the encoded command
+     * @return why the command cannot be decoded; null if it can
      */
     @Nullable
     public String problem(int node, Bytes payload) {
         String why;
-        boolean interrupted = InterruptFlag.clear(); // the thread may be a caller's, which keeps its flag
+        boolean interrupted = InterruptFlag.clear(); // this may be an application thread, whose flag must be preserved
         try {
             if (commandCodec.decode(payload) != null || !Objects.equals(payload, commandCodec.encodeNull())) {
                 return null;
             }
-            why = "it says null, which only an answer may";
-        } catch (Throwable thrown) { // of deep nesting, a stack that overflows, for instance: the fault of the bytes
+            why = "they decode to null, which is allowed only for a result";
+        } catch (Throwable thrown) { // the bytes are at fault, for example if deep nesting overflows the stack
             String replaced = ReplacedJar.remedy(thrown).strip();
             why = thrown + (replaced.isEmpty() ? "" : ". " + replaced);
         } finally {
@@ -397,18 +394,17 @@ public final class Execution<C, R> implements SlotExecution {
     }
 
     /**
-     * {@return whether {@link #problem} takes no time whatever the command, and so may be called on the event loop}
-     * That is known of {@link Codec#bytes} alone.
+     * {@return whether {@link #problem} is fast for every command, and so may be called on the event loop} This is
+     * known only for {@link Codec#bytes}.
      */
     public boolean decodesAtOnce() {
         return decodesAtOnce;
     }
 
     /**
-     * Says what reads are told of the log. Apply thread.
-     *
-     * @param slot the last slot that was executed
-     * @return that, and the time of the log behind it
+     * Creates the context that reads see. Apply thread only.
+     * @param slot the last executed slot
+     * @return that slot, with the log time after it
      */
     Place at(long slot) {
         return new Place(
@@ -417,7 +413,7 @@ public final class Execution<C, R> implements SlotExecution {
                 levels.now().version());
     }
 
-    /** Answers a client's query; lets through what the state machine or a codec throws. Apply thread. */
+    /** Runs a client's query, and propagates exceptions from the state machine or a codec. Apply thread only. */
     public Bytes query(StateMachine.Context at, Bytes query) {
         return answers.encodeOrThrow(stateMachine.query(at, decode(query)));
     }
@@ -430,40 +426,40 @@ public final class Execution<C, R> implements SlotExecution {
         timerMillis = Math.min(events.nextMillis(), sessions.nextTickMillis());
     }
 
-    /** {@return the time of the log, in milliseconds since 1970; any thread} */
+    /** {@return the log time, in milliseconds since 1970} Any thread may call this. */
     public long logTimeMillis() {
         return logTimeMillis;
     }
 
     /**
      * {@return the log time at which the state machine or the session table needs a batch; {@link LogEvents#NEVER} if
-     * neither does; any thread}
+     * neither does} Any thread may call this.
      */
     public long timerMillis() {
         return timerMillis;
     }
 
-    /** {@return whether the state machine does something with timers or ended sessions; any thread} */
+    /** {@return whether the state machine uses timers or session-end events} Any thread may call this. */
     public boolean usesEvents() {
         return events.areUsed();
     }
 
-    /** {@return the ids of all open sessions; apply thread} */
+    /** {@return the ids of all open sessions} Apply thread only. */
     List<Long> openSessions() {
         return sessions.ids();
     }
 
-    /** {@return {@link Sessions#renewableIds}; apply thread} */
+    /** {@return the result of {@link Sessions#renewableIds}} Apply thread only. */
     List<Long> renewableSessions() {
         return sessions.renewableIds();
     }
 
-    /** {@return {@link Sessions#oldestUseMillis}; any thread} */
+    /** {@return the result of {@link Sessions#oldestUseMillis}} Any thread may call this. */
     long oldestSessionUseMillis() {
         return oldestSessionUseMillis;
     }
 
-    /** {@return what all members can read, and this one} */
+    /** {@return the feature levels of the cluster and of this node} */
     public AgreedLevels levels() {
         return levels;
     }
@@ -473,17 +469,17 @@ public final class Execution<C, R> implements SlotExecution {
         return identity;
     }
 
-    /** {@return what the log says of the members} */
+    /** {@return the membership according to the executed log} */
     public ChosenMembers members() {
         return members;
     }
 
-    /** {@return how many bytes the answers that are remembered count; any thread} */
+    /** {@return the accounted size of the results that the session table retains} Any thread may call this. */
     public long answerBytes() {
         return answerBytes;
     }
 
-    /** {@return how many sessions are open; any thread} */
+    /** {@return the number of open sessions} Any thread may call this. */
     public int sessionCount() {
         return sessionCount;
     }

@@ -65,7 +65,7 @@ public record Interval(
             return marked.get(equal).toString();
         }
         return "one of the " + (equal < marked.size() ? between : commands % between) + " commands "
-                + (equal == 0 ? "from slot " + from + " on" : "behind " + marked.get(equal - 1))
+                + (equal == 0 ? "from slot " + from + " on" : "after " + marked.get(equal - 1))
                 + (equal < marked.size() ? ", up to " + marked.get(equal) : "");
     }
 

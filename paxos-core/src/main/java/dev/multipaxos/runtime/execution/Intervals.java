@@ -54,10 +54,10 @@ public final class Intervals {
     private long[] sequences = new long[1];
     private int marksMax = CopyDigest.MARKS_MAX;
     private int marked;
-    private long between = 1; // commands for each mark, a power of two
+    private long between = 1; // the number of commands per mark, a power of two
 
     private long digestedNanos; // when the state was digested last
-    private long digestNanos; // how long that took
+    private long digestNanos; // the duration of the last state digest
     private boolean complained;
 
     /**
@@ -102,7 +102,7 @@ public final class Intervals {
         between = 1;
     }
 
-    /** Some slots were not executed here: a snapshot was restored. */
+    /** Records that slots were skipped because a snapshot was restored. */
     void skipped() {
         isWhole = false;
     }
@@ -166,7 +166,7 @@ public final class Intervals {
         return sum;
     }
 
-    /** Spreads every bit over all (the finalizer of SplitMix64). */
+    /** Mixes the bits with the finalizer of SplitMix64. */
     private static long mix(long bits) {
         long mixed = (bits ^ bits >>> 30) * 0xbf58476d1ce4e5b9L;
         mixed = (mixed ^ mixed >>> 27) * 0x94d049bb133111ebL;
@@ -201,8 +201,8 @@ public final class Intervals {
             if (!complained) {
                 complained = true;
                 LOG.warn(
-                        "`digest` of the state machine threw behind slot {}; the node goes on, and its state is not compared with"
-                                + " that of the others. This is logged once",
+                        "`digest` of the state machine threw after slot {}; the node continues, but its"
+                                + " state is not compared with the other members' state. This is logged once",
                         at.slot(),
                         thrown);
             }

@@ -9,15 +9,15 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tells the state machine what happens in the log without a command of its own: a timer is due, a session has ended.
- * Members of earlier versions do not, so this begins where the log says that every member can ({@code
- * docs/internals/protocol.md} §10).
+ * Notifies the state machine of log events that are not commands: a timer is due, or a session has ended. Members of
+ * earlier versions do not deliver these events, so delivery starts at the slot where the log records that all members
+ * support them ({@code docs/internals/protocol.md} §10).
  *
- * <p>Owned by the thread that executes.
+ * <p>Owned by the thread that executes the log.
  */
 public final class LogEvents {
 
-    /** The deadline of a state machine that has none. */
+    /** The timer value of a state machine that has no timer. */
     public static final long NEVER = Long.MAX_VALUE;
 
     private static final Instant LAST = Instant.ofEpochMilli(NEVER);
@@ -35,16 +35,14 @@ public final class LogEvents {
     }
 
     /**
-     * A cluster that needs no events keeps its log as it was.
-     *
-     * @param machine a state machine
-     * @return whether it, or what it passes them on to, implements one of these methods
+     * Returns whether a state machine, or the one that it wraps, implements an event method. A cluster that uses no
+     * events does not enable them in its log.
      */
     public static boolean uses(StateMachine<?, ?> machine) {
         return implement(innermost(machine), "nextTimer") || mindsSessions(machine);
     }
 
-    /** {@return whether a session may own something in a state machine, since that wants to know when one ends} */
+    /** {@return whether the state machine handles the end of a session, and so may keep state that a session owns} */
     public static boolean mindsSessions(StateMachine<?, ?> machine) {
         return implement(innermost(machine), "sessionEnded", StateMachine.Context.class, long.class);
     }
@@ -77,14 +75,14 @@ public final class LogEvents {
     }
 
     /**
-     * {@return what the state machine is told of whose command it is: nothing while it would not be told of the
-     * session's end}
+     * {@return the session id that the state machine sees for a command} It is 0 as long as the state machine would not
+     * be notified of the session's end.
      */
     long told(long session) {
         return !used || haveBegun() ? session : 0;
     }
 
-    /** Sessions have ended. */
+    /** Notifies the state machine of sessions that have ended. */
     void ended(Place at, List<Long> sessions) {
         if (sessions.isEmpty() || !haveBegun()) {
             return;
@@ -101,8 +99,8 @@ public final class LogEvents {
     }
 
     /**
-     * Log time has moved. Once in a slot, whatever the next timer is then: a state machine that leaves it as it is
-     * holds up nothing.
+     * Fires the timer if it is due at the new log time. The timer fires at most once per slot, so a state machine that
+     * does not advance it cannot block execution.
      */
     void fire(Place at) {
         if (nextMillis() > at.logTime().toEpochMilli()) {
@@ -132,8 +130,8 @@ public final class LogEvents {
     }
 
     /**
-     * Rounds up, since no timer is early; and what no number of milliseconds can say, as {@link Instant#MAX}, is not
-     * reached.
+     * Converts a timer to milliseconds, rounding up so that it never fires early. An instant that is too large to
+     * represent, such as {@link Instant#MAX}, is never reached.
      */
     private static long millis(@Nullable Instant next) {
         if (next == null || !next.isBefore(LAST)) {
@@ -147,7 +145,8 @@ public final class LogEvents {
     private static IllegalStateException failed(String what, Throwable thrown) {
         return new IllegalStateException(
                 what + ": " + thrown + ". " + Execution.remedy(thrown)
-                        + "correct the state machine on all members, and start them again: it is called once more, and nothing is lost",
+                        + "correct the state machine on all members, and restart them: the method is called again,"
+                        + " and nothing is lost",
                 thrown);
     }
 }

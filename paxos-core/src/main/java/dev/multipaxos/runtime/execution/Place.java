@@ -12,7 +12,7 @@ final class Place implements StateMachine.Context {
     private final long slot;
     private final Instant logTime;
     private final int version;
-    long session; // of the command that is executed; 0 if none is
+    long session; // the session of the command being executed; 0 if there is none
 
     Place(long slot, Instant logTime, int version) {
         this.slot = slot;

@@ -15,8 +15,7 @@ public interface ReadTask {
 
     /**
      * Fails the read because its deadline has passed. Called by the event loop.
-     *
-     * @param why a human-readable description of what the read was waiting for
+     * @param why a human-readable reason for the delay
      */
     void expire(String why);
 

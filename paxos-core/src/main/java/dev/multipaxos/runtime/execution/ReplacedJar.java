@@ -8,8 +8,9 @@ import java.util.Objects;
  */
 public final class ReplacedJar {
 
-    private static final String REMEDY = "The application's jar may have been replaced while this member ran, or be"
-            + " incomplete: start the member again from a whole one. ";
+    private static final String REMEDY =
+            "The application's jar may have been replaced while this member ran, or may be incomplete:"
+                    + " restart the member from a complete jar. ";
 
     private ReplacedJar() {}
 

@@ -14,20 +14,22 @@ public final class SnapshotInput extends InputStream {
 
     private static final int PIECE_BYTES = 256 << 10;
 
-    /** Whoever is told so often that there is nothing more does not listen, and would ask for ever. */
+    /**
+     * The maximum number of reads at the end of the stream. A caller that exceeds it is assumed to ignore the end, and
+     * would loop endlessly.
+     */
     private static final int ENDS_MAX = 10_000;
 
     private final SnapshotStore.Reader reader;
     private Bytes piece = Bytes.EMPTY;
-    private int at; // in the piece
+    private int at; // the position in the current piece
     private long next; // where the next piece begins
-    private int ends; // how often its reader was told that this is the end
+    private int ends; // the number of reads that reported the end of the stream
     private @Nullable StorageException failure;
 
     /**
-     * Begins.
-     *
-     * @param reader the snapshot, which stays the caller's
+     * Creates the stream.
+     * @param reader the snapshot, which the caller must close
      */
     public SnapshotInput(SnapshotStore.Reader reader) {
         this.reader = reader;
@@ -53,12 +55,12 @@ public final class SnapshotInput extends InputStream {
         return part;
     }
 
-    /** Takes the next piece if this one is used up; false at the end. */
+    /** Reads the next piece if the current one is exhausted. Returns false at the end of the snapshot. */
     private boolean fill() throws StorageException, EOFException {
         if (at < piece.length()) {
             return true;
         }
-        boolean interrupted = InterruptFlag.clear(); // restore may have set it, and it would close the file
+        boolean interrupted = InterruptFlag.clear(); // restore may have set the flag, which would close the file
         try {
             piece = reader.read(next, PIECE_BYTES);
         } catch (StorageException e) {
@@ -70,7 +72,7 @@ public final class SnapshotInput extends InputStream {
         next += piece.length();
         at = 0;
         if (piece.length() == 0 && ++ends > ENDS_MAX) {
-            throw new EOFException("it is read on and on behind its end");
+            throw new EOFException("the snapshot is read repeatedly after its end");
         }
         return piece.length() > 0;
     }
@@ -80,7 +82,7 @@ public final class SnapshotInput extends InputStream {
         return next - piece.length() + at;
     }
 
-    /** {@return why the last read failed, whatever its caller has made of that; null if none has} */
+    /** {@return the last read failure, even if the caller swallowed or wrapped it; null if no read has failed} */
     @Nullable
     StorageException failure() {
         return failure;

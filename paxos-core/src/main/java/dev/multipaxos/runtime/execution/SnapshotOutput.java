@@ -10,8 +10,8 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The stream into which a snapshot is written. It remembers that the store failed: the state machine, through whose hands the
- * exception goes, may swallow or wrap it.
+ * The stream to which a snapshot is written. It records failures of the store, because the exception passes through the
+ * state machine, which may swallow or wrap it.
  */
 public final class SnapshotOutput extends OutputStream {
 
@@ -25,10 +25,9 @@ public final class SnapshotOutput extends OutputStream {
     private @Nullable RuntimeException bug;
 
     /**
-     * Begins.
-     *
-     * @param writer gets everything
-     * @param given whether nobody wants the snapshot any more
+     * Creates the stream.
+     * @param writer receives the bytes
+     * @param given returns whether the snapshot was abandoned
      */
     public SnapshotOutput(SnapshotStore.Writer writer, BooleanSupplier given) {
         this.writer = writer;
@@ -64,7 +63,7 @@ public final class SnapshotOutput extends OutputStream {
         check();
         int length = filled;
         filled = 0;
-        boolean interrupted = InterruptFlag.clear(); // writeTo may have set it, and it would close the file
+        boolean interrupted = InterruptFlag.clear(); // writeTo may have set the flag, which would close the file
         try {
             writer.write(buffer, 0, length);
         } catch (StorageException e) {
@@ -83,14 +82,14 @@ public final class SnapshotOutput extends OutputStream {
             throw bug;
         }
         if (failure == null && given.getAsBoolean()) {
-            failure = new IOException("the node stops");
+            failure = new IOException("the node is stopping");
         }
         if (failure != null) {
             throw failure;
         }
     }
 
-    /** Writes what is still here; fails if anything failed before, whatever the state machine made of it. */
+    /** Writes the buffered bytes. Fails if an earlier write failed, even if the state machine ignored that failure. */
     public void finish() throws IOException {
         check();
         if (filled > 0) {
@@ -98,7 +97,7 @@ public final class SnapshotOutput extends OutputStream {
         }
     }
 
-    /** Lets through what no store throws: the store is broken, not the snapshot. */
+    /** Rethrows an unchecked exception from the store, which indicates a bug in the store and not a failed snapshot. */
     public void throwBug() {
         if (bug != null) {
             throw bug;

@@ -73,8 +73,8 @@ public record SnapshotRestorer(SnapshotStore store, FoundingRecord founding, Exe
             store.settle(id);
         } catch (StorageException e) {
             throw new UncheckedIOException(
-                    "the state machine is set to the snapshot of slot " + id.slot()
-                            + ", but that could not be written to the disk: " + e.getMessage()
+                    "the state machine was restored from the snapshot of slot " + id.slot()
+                            + ", but that could not be recorded on the disk: " + e.getMessage()
                             + ". Start the node again",
                     e);
         }
@@ -98,10 +98,11 @@ public record SnapshotRestorer(SnapshotStore store, FoundingRecord founding, Exe
             Restored restored = new Restored(header, id.bytes() - in.position());
             if (restored.unreadBytes() > 0) {
                 LOG.warn(
-                        "`restore` has not read the last {} of the {} bytes of the snapshot of slot {}. If what is in them is"
-                                + " missing in the state, correct `restore` and start the node again: until then it keeps the log and"
-                                + " the snapshot before, as far as Retention.unprovedBytes allows. If nothing is missing, let `restore`"
-                                + " read to the end of the stream",
+                        "`restore` has not read the last {} of the {} bytes of the snapshot of slot {}. If"
+                                + " the restored state lacks their contents, correct `restore` and start the node"
+                                + " again: until then the node keeps the log and the previous snapshot, as far as"
+                                + " Retention.unprovedBytes allows. If the state is complete, make `restore` read to"
+                                + " the end of the stream",
                         restored.unreadBytes(),
                         id.bytes(),
                         id.slot());
@@ -130,10 +131,10 @@ public record SnapshotRestorer(SnapshotStore store, FoundingRecord founding, Exe
                     LOG.error("{}", refusal.getMessage());
                     throw error;
                 }
-                throw refusal; // also if a misread length exhausted the memory
+                throw refusal; // also for an OutOfMemoryError, which a misread length can cause
             }
             String message = "the state machine has read only a part of the snapshot of slot " + header.slot()
-                    + ", as the disk failed: " + failure.getMessage() + ". Start the node again";
+                    + ", because the disk failed: " + failure.getMessage() + ". Start the node again";
             throw new UncheckedIOException(message, new StorageException(failure.code(), message, e));
         }
     }
@@ -144,7 +145,8 @@ public record SnapshotRestorer(SnapshotStore store, FoundingRecord founding, Exe
             return store.dismiss(id, true);
         } catch (StorageException e) {
             LOG.warn(
-                    "the snapshot of slot {} could not be marked durably as one on which `restore` fails; the next start may try it again: {}",
+                    "could not record durably that `restore` fails on the snapshot of slot {}; the next"
+                            + " start may try it again: {}",
                     id.slot(),
                     e.getMessage());
             return false;
@@ -156,15 +158,16 @@ public record SnapshotRestorer(SnapshotStore store, FoundingRecord founding, Exe
         String replaced = ReplacedJar.remedy(failure);
         Throwable cause = failure.getCause() == null || !replaced.isEmpty() ? failure : failure.getCause();
         return new IllegalStateException(
-                "`restore` failed over the snapshot of slot " + id.slot() + " after " + position + " of " + id.bytes()
+                "`restore` failed on the snapshot of slot " + id.slot() + " after " + position + " of " + id.bytes()
                         + " bytes: " + cause + ". " + replaced
                         + (replaced.isEmpty() ? "Either" : "If that does not help, either")
-                        + " it does not read what `writeTo` writes, or `writeTo` did not write all: if it wraps the"
-                        + " stream, in a BufferedOutputStream for instance, it must call flush() at the end. Correct that, and start"
-                        + " the node again with a new state machine. "
+                        + " it does not read the format that `writeTo` writes, or `writeTo` did not write all data:"
+                        + " if it wraps the stream, in a BufferedOutputStream for instance, it must call flush() at"
+                        + " the end. Correct that, and start the node again with a new state machine. "
                         + (isDismissed
-                                ? "The next start does without this snapshot: the one before and the log behind it have everything"
-                                : "The snapshot stays, and the next start reads it again"),
+                                ? "The next start skips this snapshot: the previous snapshot and the log after it hold the"
+                                        + " complete state"
+                                : "The snapshot is kept, and the next start reads it again"),
                 failure);
     }
 
@@ -184,7 +187,7 @@ public record SnapshotRestorer(SnapshotStore store, FoundingRecord founding, Exe
                 return id.slot();
             }
         } catch (StorageException e) {
-            LOG.warn("the newest snapshot that counts cannot be read to its end: {}", e.getMessage());
+            LOG.warn("the newest verified snapshot cannot be read to its end: {}", e.getMessage());
             return 0;
         }
     }
@@ -201,7 +204,7 @@ public record SnapshotRestorer(SnapshotStore store, FoundingRecord founding, Exe
     private SnapshotPart.Header readHeader(SnapshotStore.Id id, InputStream in) throws IOException {
         SnapshotPart.Header header = SnapshotCodec.readHeader(in);
         if (header.slot() != id.slot()) {
-            throw bad(id, "it says that it is of slot " + header.slot(), null);
+            throw bad(id, "its header names slot " + header.slot(), null);
         }
         long own = execution.identity().instanceId();
         if (InstanceId.differ(header.instanceId(), own)) {
@@ -215,7 +218,7 @@ public record SnapshotRestorer(SnapshotStore store, FoundingRecord founding, Exe
         for (int i = 0; i < header.configurations(); i++) {
             SnapshotPart.Configuration configuration = SnapshotCodec.readConfiguration(in);
             if (!configuration.founding().equals(founding) || configuration.firstSlot() > id.slot() + 1) {
-                throw bad(id, "it is of a cluster that was founded as " + configuration.founding(), null);
+                throw bad(id, "it belongs to a cluster that was bootstrapped as " + configuration.founding(), null);
             }
         }
         return header;

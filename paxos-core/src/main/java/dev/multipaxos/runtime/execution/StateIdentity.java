@@ -43,7 +43,7 @@ public final class StateIdentity {
         }
     }
 
-    /** The state was replaced by a snapshot. A snapshot of an earlier version does not erase a known id. */
+    /** Records that a snapshot has replaced the state. A snapshot of an earlier version does not erase a known id. */
     void snapshotRestored(long itsInstanceId) {
         if (!InstanceId.isKnown(instanceId)) {
             instanceId = itsInstanceId;
@@ -63,13 +63,17 @@ public final class StateIdentity {
         if (binding == null) {
             instanceId = entries.isEmpty() ? InstanceId.PENDING : InstanceId.UNKNOWN;
         } else if (binding.instanceId() == InstanceId.PENDING && binding.slot() != slot) {
-            instanceId = InstanceId.UNKNOWN; // an earlier version has applied slots since, perhaps the first session
+            // an earlier version has applied more slots, which may have opened the first session
+            instanceId = InstanceId.UNKNOWN;
         } else {
             instanceId = binding.instanceId();
         }
     }
 
-    /** Adds the binding to the entries of a slot, unless the store holds it already and the slot keeps it. */
+    /**
+     * Adds the binding to the entries of a slot, unless the stored binding is current and the slot does not overwrite
+     * it.
+     */
     List<Entry> with(long slot, Levels levels, List<Entry> changed, boolean levelsChanged) {
         StoreBinding binding = stored;
         long id = instanceId;

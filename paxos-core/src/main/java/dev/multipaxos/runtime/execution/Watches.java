@@ -12,44 +12,42 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Questions that are asked again when something has changed that they may concern. Owned by the thread that executes.
- * While there are none, a command costs no more than a look at that.
+ * Queries that run again after a change that may affect their results. Owned by the thread that executes the log.
+ * Without watches, the only cost per command is a check that there are none.
  */
 public final class Watches {
 
-    /** A question. */
+    /** A watched query. */
     public interface Question {
         /**
-         * Something has changed: looks whether the answer has.
-         *
-         * @param at what was executed last
-         * @return whether it is to be asked again another time
+         * Runs the query after a change, to check whether its result has changed.
+         * @param at the last executed position
+         * @return whether the query should stay registered
          */
         boolean look(StateMachine.Context at);
     }
 
-    /** By what they are about; null: about everything. */
+    /** The queries by topic. The null key holds those that any change may affect. */
     private final Map<@Nullable String, Set<Question>> byTopic = new HashMap<>();
 
-    private final Set<@Nullable String> changed = new HashSet<>(); // topics
+    private final Set<@Nullable String> changed = new HashSet<>(); // the topics that have changed
     private boolean allChanged;
 
-    /** {@return whether nobody asks anything} */
+    /** {@return whether no query is registered} */
     boolean isEmpty() {
         return byTopic.isEmpty();
     }
 
     /**
-     * Has a question asked again from now on.
-     *
-     * @param topic what it is about; null: about everything
-     * @param question the question, which was just answered
+     * Registers a query to run again after changes.
+     * @param topic the query's topic; null if any change may affect it
+     * @param question the query, which has just run
      */
     public void add(@Nullable String topic, Question question) {
         byTopic.computeIfAbsent(topic, about -> new LinkedHashSet<>()).add(question);
     }
 
-    /** Forgets a question; nothing happens if it is not there. */
+    /** Removes a query if it is registered. */
     public void remove(@Nullable String topic, Question question) {
         Set<Question> about = byTopic.get(topic);
         if (about != null && about.remove(question) && about.isEmpty()) {
@@ -57,7 +55,7 @@ public final class Watches {
         }
     }
 
-    /** A command has changed something; null: perhaps everything. */
+    /** Records that a command has changed a topic. Null means that any topic may have changed. */
     void changed(@Nullable String topic) {
         if (topic == null) {
             allChanged = true;
@@ -66,7 +64,7 @@ public final class Watches {
         }
     }
 
-    /** Asks what may have another answer now. Once for all that was executed since the last time. */
+    /** Runs the queries whose results may have changed, once for all commands since the last call. */
     void look(StateMachine.Context at) {
         if (!allChanged && changed.isEmpty()) {
             return;

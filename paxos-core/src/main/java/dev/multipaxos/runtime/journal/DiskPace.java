@@ -46,7 +46,7 @@ public final class DiskPace {
         this.secondNanos = time.nanoTime();
     }
 
-    /** {@return the time; any thread} */
+    /** {@return the current time} Any thread may call this. */
     long now() {
         return time.nanoTime();
     }

@@ -35,17 +35,18 @@ public final class DiskRoom {
 
     private void log() {
         switch (space.level()) {
-            case PLENTY -> LOG.info("node {}: the disk has room again, {} bytes", node, space.usableBytes());
+            case PLENTY ->
+                LOG.info("node {}: the disk has enough free space again, {} bytes", node, space.usableBytes());
             case LOW ->
                 LOG.warn(
-                        "node {}: the disk has room for {} more bytes only{}; free space",
+                        "node {}: the disk is low on space, {} bytes are left{}; free space",
                         node,
                         space.usableBytes(),
                         reason());
             case FULL ->
                 LOG.warn(
-                        "node {}: the disk is nearly full, {} bytes are left{}: the node takes no values and does not lead"
-                                + " until there is room again; free space",
+                        "node {}: the disk is nearly full, {} bytes are left{}: the node accepts no values"
+                                + " and does not lead until space is available; free space",
                         node,
                         space.usableBytes(),
                         reason());
@@ -76,6 +77,6 @@ public final class DiskRoom {
     /** {@return the exception for a command that is rejected because the disk is full} */
     public PaxosException refusal() {
         return new PaxosException.DiskFull(
-                trouble() + ". The command was not taken: propose at another member, or free space here");
+                trouble() + ". The command was rejected: propose it at another member, or free space on this one");
     }
 }

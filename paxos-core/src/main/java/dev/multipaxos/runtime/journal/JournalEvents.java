@@ -7,18 +7,18 @@ import dev.multipaxos.wire.RuntimeRecord;
 /** Journal events, handled on the event loop's thread. */
 public interface JournalEvents {
 
-    /** A runtime record has become durable. */
+    /** Reports that a runtime record has become durable. */
     void onNoted(RuntimeRecord record);
 
-    /** The storage has durably recorded that it was refused. */
+    /** Reports that the storage has durably recorded its refusal. */
     void onRefusalKept(StorageRefused refused);
 
-    /** Values were read for a lagging member. */
+    /** Reports the values that were read for a lagging member. */
     void onLogRead(Input.LogRead found);
 
-    /** The journal is corrupt below position {@code upTo}. */
+    /** Reports that the journal is corrupt below position {@code upTo}. */
     void onJournalDamaged(long upTo);
 
-    /** The snapshot at this slot is corrupt. */
+    /** Reports that the snapshot at this slot is corrupt. */
     void onSnapshotDamaged(long slot);
 }

@@ -20,60 +20,66 @@ import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Has the journal written. What the event loop says gathers here, and goes to the {@link JournalWriter} all at once: on
- * a thread of its own, so that the loop goes on while a force lasts; or on the loop, which saves two hand-overs, where
- * nothing else waits for the loop and the disk has been quick ({@code docs/decisions/0028}).
+ * Drives the journal writes. Tasks from the event loop are queued here and passed to the {@link JournalWriter} in one
+ * batch. They normally run on a dedicated thread, so that the loop continues during an fsync. If the loop has no other
+ * work and the disk has been fast, they run on the loop, which saves two thread handoffs ({@code docs/decisions/0028}).
  *
- * <p>Whoever writes holds the pen. What the loop writes is durable when {@link #sync(long)} returns, and the driver
- * knows it. A failure ends the thread, and so stops the node; nothing is durable from then on.
+ * <p>The thread that writes the journal must hold {@code pen}. When the loop writes, the records are durable and the
+ * driver has been notified by the time {@link #sync(long)} returns. A failure ends the journal thread and so stops the
+ * node; no further record becomes durable.
  */
 public final class JournalJob implements Job, Driver.Journal {
 
-    /** When the loop writes itself. */
+    /** Determines when the event loop writes the journal itself. */
     public enum OnLoop {
-        /** Not at all: the storage is to be called by one thread only. */
+        /** Never, because the storage must be called by only one thread. */
         NEVER,
-        /** While it has nothing else to do, and the disk is quick. */
+        /** While the loop has no other work and the disk is fast. */
         WHEN_CALM,
-        /** Whatever else there is to do, and however long it takes. */
+        /** Always, regardless of other work and of the disk's latency. */
         ALWAYS
     }
 
-    /** What it needs of the event loop. */
+    /** The callbacks to the event loop. */
     public interface Host {
 
-        /** {@return whether nothing is under way but what this turn has said} */
+        /** {@return whether no work is in flight apart from that of the current turn} */
         boolean isCalm();
 
-        /** Hands over what this turn has for others, who go on while the loop waits for the disk. */
+        /** Passes this turn's work to the other threads, so that they continue while the loop waits for the disk. */
         void handOver();
 
         /**
-         * Hears of what the loop itself has written.
-         *
+         * Reports that records written on the loop have become durable.
          * @param ticket how many records are durable
          */
         void durable(long ticket);
 
         /**
-         * Ends calls whose deadline has passed, while the loop is held up at the disk: on the thread of the journal, or
-         * on the loop if that waits for the thread.
+         * Expires overdue calls while the loop is blocked on the disk. Called on the journal thread, or on the loop
+         * while it waits for the journal thread.
          */
         void expireCalls();
     }
 
-    /** Something that the writer is to do. */
+    /** An operation for the writer. */
     private interface Task {
         void run() throws StorageException;
     }
 
-    /** So often the thread looks whether something was written. When nothing was, the storage is told so. */
+    /**
+     * The interval at which the journal thread checks for writes. If there were none, it notifies the storage that it
+     * is idle.
+     */
     private static final long LOOK_MILLIS = 50;
 
-    /** While nothing is written, the storage looks whether there is room again once in so many looks. */
+    /** The number of idle intervals between the storage's checks for free space. */
     private static final int LOOKS = 20;
 
-    /** More is not written on the loop, unless it always writes: copying and forcing it takes time. */
+    /**
+     * The maximum backlog that the loop writes itself, unless it always writes. Copying and syncing more takes too
+     * long.
+     */
     private static final long CALM_BYTES_MAX = 64 << 10;
 
     private static final int RECORD_OVERHEAD_BYTES = 64;
@@ -88,32 +94,30 @@ public final class JournalJob implements Job, Driver.Journal {
     private final AtomicLong backlogBytes = new AtomicLong();
     private final Handover<Task> tasks = new Handover<>();
 
-    private boolean lengthy; // the loop's: something was said that may take longer than records do
+    private boolean lengthy; // a queued task may take longer than appending records; owned by the loop
 
     private final ReentrantLock pen = new ReentrantLock();
-    // whoever has the pen has these, too
+    // The following fields are guarded by the write lock.
     private final List<Task> taken = new ArrayList<>();
-    private boolean idle = true; // nothing was written since the storage was last told that nothing comes
-    private boolean quiet = true; // the loop has written nothing since the thread last looked
-    private int looks; // so often the thread has looked since the storage was last told that nothing comes
-    private boolean broken; // the thread has failed: what it was at is half done
+    private boolean idle = true; // there was no write since the storage was last notified that it is idle
+    private boolean quiet = true; // the loop has not written since the journal thread's last check
+    private int looks; // the number of checks since the storage was last notified that it is idle
+    private boolean broken; // the journal thread has failed and left its write incomplete
 
-    private volatile long writingSinceNanos; // 0: nothing is written
+    private volatile long writingSinceNanos; // 0 if no write is in progress
 
-    private volatile @Nullable StorageException failure; // that the loop met
+    private volatile @Nullable StorageException failure; // a failure that occurred while the loop was writing
 
     private final Object held = new Object();
-    private boolean isLoopHeld; // at the disk; guarded by held
+    private boolean isLoopHeld; // the loop is blocked on the disk; guarded by held
 
     /**
-     * Begins.
-     *
-     * @param writer writes
-     * @param wake wakes the loop when the thread has made more durable
-     * @param onLoop when the loop writes itself
-     * @param host the loop
-     * @param pace how quick the disk is
-     * @param meters want to know how long a force takes
+     * Creates the job.
+     * @param wake wakes the loop when the journal thread has made more records durable
+     * @param onLoop when the loop writes the journal itself
+     * @param host the callbacks to the loop
+     * @param pace tracks the disk's fsync latency
+     * @param meters record the duration of each fsync
      */
     public JournalJob(JournalWriter writer, Runnable wake, OnLoop onLoop, Host host, DiskPace pace, Meters meters) {
         this.writer = writer;
@@ -125,12 +129,12 @@ public final class JournalJob implements Job, Driver.Journal {
         this.want = writer::want;
     }
 
-    /** {@return who writes, and publishes how far that is; any thread} */
+    /** {@return the writer, which publishes how much of the journal is durable} Any thread may call this. */
     public JournalWriter writer() {
         return writer;
     }
 
-    // ---- the loop says
+    // ---- called by the event loop
 
     @Override
     public void append(Record record, Ballot promised) {
@@ -157,14 +161,14 @@ public final class JournalJob implements Job, Driver.Journal {
     }
 
     /**
-     * Writes a record of the runtime behind all earlier ones; answered by {@link JournalEvents#onNoted} when it is durable, which
-     * may take a while.
+     * Appends a runtime record after all earlier records. {@link JournalEvents#onNoted} is reported when the record is
+     * durable, which may take a while because no sync is requested.
      */
     public void note(RuntimeRecord record, Ballot promised) {
         sayLengthy(() -> writer.note(record, promised));
     }
 
-    /** As {@link #note}, and somebody waits for it. */
+    /** Appends a runtime record like {@link #note}, and requests a sync. */
     public void noteNow(RuntimeRecord record, Ballot promised) {
         note(record, promised);
         tasks.say(want);
@@ -172,11 +176,10 @@ public final class JournalJob implements Job, Driver.Journal {
     }
 
     /**
-     * Lets the journal go up to a slot, as {@link DurableStorage#trim} does, behind all records that were said before.
-     *
-     * @param upTo the slot
-     * @param keepBytes how much of the journal stays for members that lag
-     * @param below what lies below this journal position, which was durable, need not stay for them: it is damaged
+     * Truncates the journal up to a slot, like {@link DurableStorage#trim}, after all records that were queued earlier.
+     * @param keepBytes how much of the journal is retained for lagging members
+     * @param below a durable journal position; the part below it is corrupt, and need not be retained for lagging
+     *     members
      */
     public void trim(long upTo, long keepBytes, long below) {
         sayLengthy(() -> writer.trim(upTo, keepBytes, below));
@@ -187,14 +190,14 @@ public final class JournalJob implements Job, Driver.Journal {
         sayLengthy(writer::roll);
     }
 
-    /** Has the storage keep what whoever opens it must be able to read, as {@link DurableStorage#require} does. */
+    /** Records the feature levels that are required to open the storage, like {@link DurableStorage#require}. */
     public void require(Levels levels) {
         sayLengthy(() -> writer.require(levels));
     }
 
     /**
-     * Has the storage keep why the other members never let it in again, so that no later start tries it; answered by {@link
-     * JournalEvents#onRefusalKept}. A storage that cannot keep it is only refused again.
+     * Records in the storage why the other members permanently refuse it, so that later starts do not retry. {@link
+     * JournalEvents#onRefusalKept} is reported afterwards. A storage that cannot record this is simply refused again.
      */
     public void refuse(StorageRefused refused) {
         sayLengthy(() -> writer.refuse(refused));
@@ -206,7 +209,9 @@ public final class JournalJob implements Job, Driver.Journal {
         lengthy = true;
     }
 
-    /** Lets go of what was said: it will be written, or is when this returns. */
+    /**
+     * Submits the queued tasks. They are either written before this method returns, or passed to the journal thread.
+     */
     public void handOver() {
         if (!tasks.isSilent() && !(mayWriteOnLoop() && writeOnLoop())) {
             push();
@@ -218,23 +223,23 @@ public final class JournalJob implements Job, Driver.Journal {
         lengthy = false;
     }
 
-    /** {@return the bytes that wait to be written; any thread} */
+    /** {@return the bytes that wait to be written} Any thread may call this. */
     public long backlogBytes() {
         return backlogBytes.get();
     }
 
-    /** {@return for how long the write lasts that is under way, in nanoseconds; 0 if there is none. Any thread} */
+    /** {@return the duration of the write in progress, in nanoseconds; 0 if there is none} Any thread may call this. */
     public long writingNanos() {
         long since = writingSinceNanos;
         return since == 0 ? 0 : Math.max(0, pace.now() - since);
     }
 
-    /** Ends the thread after what was handed over. Any thread. */
+    /** Stops the thread after it has run the submitted tasks. Any thread may call this. */
     public void finish() {
         tasks.finish();
     }
 
-    // ---- the loop writes
+    // ---- writing on the event loop
 
     private boolean mayWriteOnLoop() {
         return switch (onLoop) {
@@ -244,7 +249,7 @@ public final class JournalJob implements Job, Driver.Journal {
         };
     }
 
-    /** {@return whether it did; not if the thread is writing, or the disk is slow} */
+    /** Writes the queued tasks on the loop. Returns false if the journal thread is writing or the disk is slow. */
     private boolean writeOnLoop() {
         if (!pen.tryLock()) {
             if (onLoop != OnLoop.ALWAYS) {
@@ -257,7 +262,7 @@ public final class JournalJob implements Job, Driver.Journal {
             if (onLoop == OnLoop.WHEN_CALM && !pace.isQuick()) {
                 return false;
             }
-            Thread.interrupted(); // a callback may have left it set, and it would close the file
+            Thread.interrupted(); // a callback may have left the interrupt flag set, which would close the file
             tasks.takeBack(taken);
             lengthy = false;
             if (failure != null || broken) {
@@ -270,7 +275,7 @@ public final class JournalJob implements Job, Driver.Journal {
             force();
         } catch (StorageException e) {
             failure = e;
-            tasks.finish(); // the thread hears of it
+            tasks.finish(); // wakes the journal thread, which throws the failure
         } finally {
             setLoopHeld(false);
             pen.unlock();
@@ -284,7 +289,7 @@ public final class JournalJob implements Job, Driver.Journal {
         }
     }
 
-    // ---- its thread
+    // ---- called by the journal thread
 
     @Override
     public boolean step() throws StorageException {
@@ -300,7 +305,7 @@ public final class JournalJob implements Job, Driver.Journal {
                 tell(writer.syncAll());
             }
         } catch (StorageException | RuntimeException | Error e) {
-            broken = true; // the loop may go on for a moment
+            broken = true; // the loop may run a little longer, and must not write
             throw e;
         } finally {
             pen.unlock();
@@ -308,14 +313,16 @@ public final class JournalJob implements Job, Driver.Journal {
         return more;
     }
 
-    /** While the loop is held up, whoever waits for the pen is the only one who can see that deadlines pass. */
+    /**
+     * Acquires the write lock. While the loop is blocked on the disk, only the thread that waits here can expire calls.
+     */
     private void takePen() {
         boolean has = false;
         while (!has) {
             try {
                 has = pen.tryLock(LOOK_MILLIS, TimeUnit.MILLISECONDS);
             } catch (InterruptedException e) {
-                // Nobody ends this thread that way.
+                // Interrupts are not used to stop this thread.
             }
             synchronized (held) {
                 if (isLoopHeld) {
@@ -333,12 +340,12 @@ public final class JournalJob implements Job, Driver.Journal {
         }
     }
 
-    /** {@return whether something waits to be written, or a failure to be thrown} */
+    /** {@return whether there are tasks to write, or a failure to throw} */
     public boolean hasWork() {
         return failure != null || !tasks.isEmpty();
     }
 
-    /** Appends everything that waits; {@link #sync()} must follow. */
+    /** Runs all submitted tasks. {@link #sync()} must be called next. */
     public void write() throws StorageException {
         StorageException met = failure;
         if (met != null) {
@@ -348,12 +355,12 @@ public final class JournalJob implements Job, Driver.Journal {
         writeTaken();
     }
 
-    /** Makes what was appended durable, if anybody waits for it, and says so. */
+    /** Makes the appended records durable if a sync was requested, and wakes the loop. */
     public void sync() throws StorageException {
         tell(force());
     }
 
-    /** Makes all durable, and tells the storage that nothing comes; again and again as long as nothing does. */
+    /** Syncs all records and notifies the storage that it is idle. Called repeatedly while there are no writes. */
     public void idle() throws StorageException {
         writingSinceNanos = pace.now() | 1;
         tell(writer.syncAll());
@@ -369,7 +376,7 @@ public final class JournalJob implements Job, Driver.Journal {
         }
     }
 
-    // ---- whoever has the pen
+    // ---- called with the write lock held
 
     private void writeTaken() throws StorageException {
         writingSinceNanos = pace.now() | 1;

@@ -18,15 +18,19 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes the journal: appends records, forces them once if anybody waits for one of them, and publishes how many are durable (group
- * commit). Before a part of the journal goes, it says again what that part says and touches no slot.
+ * Writes the journal with group commit: it appends records, syncs them with one fsync if a sync was requested, and
+ * publishes how many are durable. Before a part of the journal is deleted, it appends the state that belongs to no slot
+ * again.
  *
- * <p>A {@link JournalJob} drives it: it calls the methods that write one at a time, each behind the other in memory too, and none
- * of them after one has failed. What is published any thread may ask for.
+ * <p>A {@link JournalJob} drives the writer. The job calls the writing methods one at a time, with a happens-before
+ * edge between the calls, and calls none of them after a failure. Any thread may read the published values.
  */
 public final class JournalWriter {
 
-    /** Something durable stands for the slots up to this one; nothing below a position is kept for its own sake. */
+    /**
+     * A pending truncation. Durable state covers the slots up to {@code upTo}, and the part of the journal below
+     * position {@code below} is not retained for lagging members.
+     */
     private record Trim(long upTo, long keepBytes, long below) {
         Trim and(Trim other) {
             return new Trim(
@@ -34,7 +38,7 @@ public final class JournalWriter {
         }
     }
 
-    /** A record of the runtime is on the disk for good. */
+    /** Reports that a runtime record is durable. */
     record Noted(RuntimeRecord record) implements Mail<JournalEvents> {
         @Override
         public void deliverTo(JournalEvents loop) {
@@ -42,7 +46,7 @@ public final class JournalWriter {
         }
     }
 
-    /** The storage keeps that it is refused. */
+    /** Reports that the storage has durably recorded its refusal. */
     record RefusalKept(StorageRefused refused) implements Mail<JournalEvents> {
         @Override
         public void deliverTo(JournalEvents loop) {
@@ -61,22 +65,19 @@ public final class JournalWriter {
     private volatile DiskSpace space;
     private volatile long vouchedUpTo;
 
-    private long appended; // records of the protocol, which is what tickets count
-    private boolean wanted; // somebody waits for what was appended
+    private long appended; // the number of protocol records; tickets count only these
+    private boolean wanted; // a sync was requested
     private boolean unsynced;
     private final List<RuntimeRecord> notes = new ArrayList<>(); // appended, not durable yet
-    private @Nullable Trim trim; // what is said again for it was appended
+    private @Nullable Trim trim; // pending until the records that were appended again for it are durable
     private long restatedFrom;
     private long
             oldKeysEnd; // below this position the journal is under old keys, and Retention.keepBytes does not apply
 
     /**
-     * Begins behind what was replayed.
-     *
-     * @param storage where to
-     * @param group whose records
-     * @param standing what the journal says that touches no slot
-     * @param mailbox where it is told that a record of the runtime is durable, and that the disk has another amount of room
+     * Creates a writer that appends after the replayed records.
+     * @param standing the journal state that belongs to no slot
+     * @param mailbox is notified when a runtime record is durable, and when the disk space level changes
      */
     public JournalWriter(
             DurableStorage storage, int group, Standing standing, Mailbox<? extends JournalEvents> mailbox) {
@@ -90,29 +91,34 @@ public final class JournalWriter {
         this.vouchedUpTo = vouched();
     }
 
-    // ---- what is published
+    // ---- published state
 
-    /** {@return how many records, counted from the start, are durable; any thread} */
+    /** {@return the number of durable records, counted from the start} Any thread may call this. */
     public long durable() {
         return durable;
     }
 
-    /** {@return the durable end of the journal; any thread} */
+    /** {@return the durable end of the journal} Any thread may call this. */
     public long position() {
         return position;
     }
 
-    /** {@return how much room the disk has; any thread} */
+    /** {@return the free space on the disk} Any thread may call this. */
     public DiskSpace space() {
         return space;
     }
 
-    /** {@return up to which slot the journal says that a snapshot stands for it; before the first record is written} */
+    /**
+     * {@return the slot of the last installed snapshot in the journal} Call this before the first record is written.
+     */
     public long installedAtStart() {
         return standing.installed();
     }
 
-    /** {@return the slot up to which the durable journal says that all are chosen: a start from it gets as far; any thread} */
+    /**
+     * {@return the slot up to which the durable journal records all slots as chosen} A restart recovers at least this
+     * far. Any thread may call this.
+     */
     public long vouchedUpTo() {
         return vouchedUpTo;
     }
@@ -122,9 +128,9 @@ public final class JournalWriter {
         return Math.max(standing.installed(), mark == null ? 0 : mark.slot());
     }
 
-    // ---- whoever drives it says
+    // ---- called by the job that drives the writer
 
-    /** Appends a record of the protocol. */
+    /** Appends a protocol record. */
     void append(Record record, Ballot promised) throws StorageException {
         records.append(record, promised);
         standing.note(record);
@@ -132,7 +138,7 @@ public final class JournalWriter {
         unsynced = true;
     }
 
-    /** Appends a record of the runtime, and sends {@link Noted} when it is durable. */
+    /** Appends a runtime record, and sends {@link Noted} when it is durable. */
     void note(RuntimeRecord record, Ballot promised) throws StorageException {
         records.append(record, promised);
         standing.note(record);
@@ -140,13 +146,13 @@ public final class JournalWriter {
         unsynced = true;
     }
 
-    /** Has the storage keep what whoever opens it must be able to read; why it is refused, if it is, stays there. */
+    /** Records the feature levels that are required to open the storage. A recorded refusal is preserved. */
     void require(Levels levels) throws StorageException {
         Requirement kept = kept();
         keep(new Requirement(levels, kept.refusal(), kept.differs()));
     }
 
-    /** Has the storage keep why it is refused, beside what it asks for already, and sends {@link RefusalKept}. */
+    /** Records why the storage is refused, preserves the required levels, and sends {@link RefusalKept}. */
     void refuse(StorageRefused refused) throws StorageException {
         boolean differs = refused.reason() == StorageRefused.Reason.DIFFERENT_STATE;
         keep(new Requirement(kept().levels(), String.valueOf(refused.getMessage()), differs));
@@ -157,7 +163,8 @@ public final class JournalWriter {
         try {
             return Requirement.decode(storage.required());
         } catch (WireException e) {
-            throw new IllegalStateException("the start has read it", e);
+            throw new IllegalStateException(
+                    "the storage requirement was decoded at startup, but cannot be decoded now", e);
         }
     }
 
@@ -169,9 +176,9 @@ public final class JournalWriter {
     }
 
     /**
-     * Lets the journal go as soon as what touches no slot is durable once more, which this says again: all that was said of it lies
-     * below the end of the next sync, some of it in what goes. What was appended but is not durable yet lies above {@code
-     * restatedFrom}, as what is said again does.
+     * Appends the state that belongs to no slot again, and truncates the journal after the next sync has made it
+     * durable. Earlier records of that state may lie in the part that is deleted. The new records lie above {@code
+     * restatedFrom}, as do all records that were appended but are not durable yet.
      */
     void trim(long upTo, long keepBytes, long below) throws StorageException {
         if (trim == null) {
@@ -189,12 +196,12 @@ public final class JournalWriter {
         wanted = true;
     }
 
-    /** Continues the journal under the current key, and lets later trims remove all that is under other keys. */
+    /** Continues the journal under the current key, and lets later trims remove all segments that use other keys. */
     void roll() throws StorageException {
         oldKeysEnd = storage.rollJournal();
     }
 
-    /** Appends a record that no ticket counts. */
+    /** Appends a record that is not counted in tickets. */
     private void restate(@Nullable Record record) throws StorageException {
         if (record != null) {
             records.append(record, standing.promised());
@@ -202,15 +209,14 @@ public final class JournalWriter {
         }
     }
 
-    /** Somebody waits for what was appended. */
+    /** Requests a sync of the appended records. */
     void want() {
         wanted = true;
     }
 
     /**
-     * Makes what was appended durable, if anybody waits for it, and publishes that.
-     *
-     * @return whether anybody did
+     * Makes the appended records durable if a sync was requested, and publishes the progress.
+     * @return whether a sync was requested
      */
     boolean sync() throws StorageException {
         if (!wanted) {
@@ -235,13 +241,15 @@ public final class JournalWriter {
         return true;
     }
 
-    /** As {@link #sync}, whether anybody waits or not. */
+    /** Syncs like {@link #sync}, even if no sync was requested. */
     boolean syncAll() throws StorageException {
         wanted = unsynced;
         return sync();
     }
 
-    /** Tells the storage that nothing comes, behind {@link #syncAll}; again and again as long as nothing does. */
+    /**
+     * Notifies the storage that it is idle. Called after {@link #syncAll}, and repeatedly while there are no writes.
+     */
     void idle() throws StorageException {
         storage.idle();
         look();

@@ -29,10 +29,10 @@ public final class LogReader implements Job {
 
     /** Sends snapshots to members that cannot catch up from the journal. The methods do not block. */
     public interface Transfers {
-        /** The journal does not contain the slot that a member requested. */
+        /** Reports that the journal does not contain the slot that a member requested. */
         void onMissing(int to, long fromSlot);
 
-        /** A member was served from the journal, starting at this slot. */
+        /** Reports that a member was served from the journal, starting at this slot. */
         void onServed(int to, long fromSlot);
     }
 

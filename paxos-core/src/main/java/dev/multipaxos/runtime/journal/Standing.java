@@ -26,15 +26,15 @@ public final class Standing {
     private Ballot promised = Ballot.ZERO;
     private long chosenUpTo;
     private long installed;
-    // for every cluster that this storage was bootstrapped into
+    // The pinned peers of every cluster that this storage was bootstrapped into.
     private final Map<Peer, Pinned> pinned = new TreeMap<>();
     private @Nullable Confirmed confirmed;
     private long leaseNanosMax;
     private @Nullable Contacts contacts;
 
     /**
-     * A member of a cluster. The cluster is 0 in records that do not name it, written before the storage was
-     * bootstrapped again.
+     * A member of a cluster. The cluster is 0 for records that do not name one, which were written before the storage
+     * was bootstrapped again.
      */
     private record Peer(long cluster, int node) implements Comparable<Peer> {
         @Override

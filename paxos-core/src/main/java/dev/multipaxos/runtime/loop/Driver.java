@@ -46,7 +46,7 @@ public final class Driver {
         void flush();
     }
 
-    /** The state machine's side. The methods are those of {@link Effects}. */
+    /** Receives the effects for the state machine. The methods are those of {@link Effects}. */
     @SuppressWarnings("MissingJavadocMethod")
     public interface Application {
         void execute(long slot, Value value);
@@ -78,7 +78,7 @@ public final class Driver {
      */
     public record Held(long appended, long syncing, List<Parked> parked) {
 
-        /** The state with nothing pending. */
+        /** The state without pending records or messages. */
         public static final Held NOTHING = new Held(0, 0, List.of());
 
         /** Copies the list. */
@@ -200,7 +200,7 @@ public final class Driver {
         }
     }
 
-    /** How many messages wait for the disk. */
+    /** {@return the number of messages that wait for the disk} */
     public int parked() {
         return parked.size();
     }

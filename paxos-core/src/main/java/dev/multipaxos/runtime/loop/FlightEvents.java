@@ -98,7 +98,7 @@ final class FlightEvents implements Flight {
     @Category("Multipaxos")
     @StackTrace(false)
     private static final class Stall extends NodeEvent {
-        @Label("Stood Still For")
+        @Label("Stall Duration")
         @Timespan
         long stoodStill;
     }

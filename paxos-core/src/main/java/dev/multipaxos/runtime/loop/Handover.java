@@ -86,8 +86,7 @@ public final class Handover<T> {
             try {
                 wait(left);
             } catch (InterruptedException e) {
-                // These threads are never stopped by interruption. A callback or state machine may have left the flag
-                // set.
+                // These threads are never stopped by interruption. Application code may have left the flag set.
             }
         }
         rung = false;

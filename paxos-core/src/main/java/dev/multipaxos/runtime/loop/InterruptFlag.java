@@ -8,12 +8,12 @@ package dev.multipaxos.runtime.loop;
 public final class InterruptFlag {
     private InterruptFlag() {}
 
-    /** Clears the current thread's flag. {@return whether it was set} */
+    /** Clears the current thread's flag, and returns whether it was set. */
     public static boolean clear() {
         return Thread.interrupted();
     }
 
-    /** Clears the flag if the current thread belongs to the library. An interrupt of a caller's thread stays. */
+    /** Clears the flag if the current thread belongs to the library. The flag of an application thread is preserved. */
     public static void clearOnNodeThread() {
         if (Thread.currentThread() instanceof NodeThread) {
             Thread.interrupted();
@@ -27,7 +27,7 @@ public final class InterruptFlag {
         }
     }
 
-    /** Runs application code with the flag cleared, and then gives the flag the value that it had before. */
+    /** Runs application code with the flag cleared, and then restores the flag's previous value. */
     public static void isolate(Runnable callback) {
         boolean wasSet = clear();
         try {

@@ -15,17 +15,18 @@ public interface Job {
      */
     boolean step() throws Exception;
 
-    /** Cleans up after the last step, whatever ended the job. */
+    /** Cleans up after the last step, regardless of why the job ended. */
     default void ended() {}
 
-    /** {@return whether it calls the application's code} */
+    /** {@return whether the job calls the application's code} */
     default boolean runsApplicationCode() {
         return false;
     }
 
     /**
      * {@return whether the code that the thread is running may still access the node's storage, or a state machine's
-     * own store} A late commit to that store would make the next start apply the same slots as well.
+     * own store} If it committed to that store after the next start had opened it, the same slots would be applied
+     * twice.
      * @param thread the thread that runs this job
      */
     default boolean mayTouchStorage(Thread thread) {

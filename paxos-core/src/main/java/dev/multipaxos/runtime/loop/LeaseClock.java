@@ -57,12 +57,12 @@ public final class LeaseClock {
         }
     }
 
-    /** {@return the time; any thread} */
+    /** {@return the nanoseconds since the node started} Any thread may call this. */
     public long now() {
         return time.nanoTime() - startNanos;
     }
 
-    /** {@return the time on the clock that deadlines use; any thread} */
+    /** {@return the time on the clock that deadlines use} Any thread may call this. */
     public long nanoTime() {
         return time.nanoTime();
     }
@@ -74,7 +74,7 @@ public final class LeaseClock {
         }
     }
 
-    /** {@return whether this node leads, and holds a lease now; any thread} */
+    /** {@return whether this node leads and currently holds a lease} Any thread may call this. */
     public boolean isHeld() {
         return now() < heldUntil;
     }

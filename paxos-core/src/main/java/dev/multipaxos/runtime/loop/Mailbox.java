@@ -252,7 +252,7 @@ public final class Mailbox<L> {
         }
     }
 
-    /** {@return a copy of the queued events; any thread} */
+    /** {@return a copy of the queued events} Any thread may call this. */
     public List<Mail<? super L>> waiting() {
         synchronized (lock) {
             return new ArrayList<>(filling);

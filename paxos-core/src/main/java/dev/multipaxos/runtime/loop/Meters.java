@@ -16,17 +16,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tells those who measure a node, and Java's flight recorder, what it does. While there is nobody, no clock is read and
- * nothing is made. Thread-safe.
+ * Reports a node's operations to the registered meters and to Java Flight Recorder. While neither is listening, it
+ * reads no clock and allocates no object. Thread-safe.
  */
 public final class Meters {
     private static final Logger LOG = LoggerFactory.getLogger(Meters.class);
 
     /**
-     * Something that somebody wants to know the duration of.
-     *
-     * @param nanos when it began
-     * @param event of the flight recorder; null if that does not want to know
+     * The start of an operation whose duration is measured.
+     * @param nanos the start time
+     * @param event the flight recorder event; null if that event is disabled
      */
     public record Begun(long nanos, @Nullable Lasting event) {
         private void end(long slot, long size) {
@@ -36,21 +35,19 @@ public final class Meters {
         }
     }
 
-    /** So many forces are kept for a meter that does not come back; it misses the next ones. */
+    /** The maximum number of fsync durations that are queued while a meter blocks. Further ones are dropped. */
     private static final int FORCES_MAX = 1_000;
 
     private final TimeSource time;
     private final Flight flight;
     private final List<NodeMeter> all = new CopyOnWriteArrayList<>();
     private final Queue<Long> forces =
-            new ArrayBlockingQueue<>(FORCES_MAX); // that nobody was told of yet, in nanoseconds
+            new ArrayBlockingQueue<>(FORCES_MAX); // unreported fsync durations, in nanoseconds
     private final AtomicBoolean complained = new AtomicBoolean();
 
     /**
-     * Begins with nobody who measures.
-     *
-     * @param node whose
-     * @param time the clock
+     * Creates an instance without meters.
+     * @param node the node's id
      */
     public Meters(int node, TimeSource time) {
         this.time = time;
@@ -69,22 +66,25 @@ public final class Meters {
         return event == null && all.isEmpty() ? null : new Begun(time.nanoTime(), event);
     }
 
-    /** {@return a call that begins; null if nobody wants to know} */
+    /** Starts measuring a call. Returns null if no meter is registered. */
     public @Nullable Begun call() {
         return begin(null);
     }
 
-    /** {@return how long something has taken until now} */
+    /** {@return the nanoseconds since an operation began} */
     public long since(Begun begun) {
         return time.nanoTime() - begun.nanos();
     }
 
-    /** {@return a force of the journal that begins; null if nobody wants to know} */
+    /** Starts measuring a journal fsync. Returns null if it is not measured. */
     public @Nullable Begun force() {
         return begin(flight.force());
     }
 
-    /** The journal was forced. Told by {@link #tellForces}, as no code of the application may hold up the disk. */
+    /**
+     * Records a completed fsync. {@link #tellForces} reports it later, because application code must not delay the
+     * disk.
+     */
     public void forced(@Nullable Begun begun) {
         if (begun != null) {
             long nanos = since(begun);
@@ -95,7 +95,7 @@ public final class Meters {
         }
     }
 
-    /** Tells of the forces since the last time. By a thread that may be held up. */
+    /** Reports the fsyncs since the last call to the meters. Called by a thread that application code may delay. */
     public void tellForces() {
         if (!all.isEmpty()) {
             for (Long next = forces.poll(); next != null; next = forces.poll()) {
@@ -105,12 +105,12 @@ public final class Meters {
         }
     }
 
-    /** {@return the execution of a slot that begins; null if nobody wants to know} */
+    /** Starts measuring the execution of a slot. Returns null if it is not measured. */
     public @Nullable Begun apply() {
         return begin(flight.apply());
     }
 
-    /** A slot was executed. */
+    /** Reports that a slot was executed. */
     public void applied(@Nullable Begun begun, long slot, Value value) {
         if (begun != null && value instanceof Value.Batch batch) {
             long nanos = since(begun);
@@ -124,16 +124,16 @@ public final class Meters {
         try {
             return Commands.count(batch.commands());
         } catch (WireException e) {
-            throw new IllegalStateException("it was executed", e);
+            throw new IllegalStateException("the commands of an executed batch cannot be counted", e);
         }
     }
 
-    /** {@return a snapshot that is begun; null if nobody wants to know} */
+    /** Starts measuring a snapshot. Returns null if it is not measured. */
     public @Nullable Begun snapshot() {
         return begin(flight.snapshot());
     }
 
-    /** A snapshot was written. */
+    /** Reports that a snapshot was written. */
     public void wrote(@Nullable Begun begun, long slot, long bytes) {
         if (begun != null) {
             long nanos = since(begun);
@@ -142,25 +142,25 @@ public final class Meters {
         }
     }
 
-    /** Another member leads, or none does. */
+    /** Reports a leader change, including the loss of the leader. */
     public void leaderChanged(int leader, long round) {
         flight.leaderChanged(leader, round);
     }
 
-    /** The loop has taken no turn for long. */
+    /** Reports that the loop has not run a turn for a long time. */
     public void stalled(long nanos) {
         flight.stalled(nanos);
     }
 
-    /** Tells all of them something, whatever they make of it. */
+    /** Passes an event to all meters, and catches their exceptions. */
     public void tell(Consumer<? super NodeMeter> news) {
         boolean interrupted = InterruptFlag.clear();
         for (NodeMeter meter : all) {
             try {
                 news.accept(meter);
-            } catch (Throwable thrown) { // its own business, and no reason to stop or to fail a call
+            } catch (Throwable thrown) { // a faulty meter must not stop the node or fail a call
                 if (!complained.getAndSet(true)) {
-                    LOG.warn("{} threw; the node goes on, and says so only once", meter, thrown);
+                    LOG.warn("{} threw; the node continues, and this is logged only once", meter, thrown);
                 }
             }
             InterruptFlag.clear();

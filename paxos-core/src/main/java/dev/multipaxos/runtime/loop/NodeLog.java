@@ -13,19 +13,19 @@ import org.slf4j.spi.CallerBoundaryAware;
 import org.slf4j.spi.LoggingEventBuilder;
 
 /**
- * The logger of a node's parts. Where a thread works for one of a host's groups, each line names the group, and the
- * host says at which level it is written: what is news of a single node is noise of ten thousand. A message is always
- * one line, because its arguments may come from peers and clients. Thread-safe.
+ * The logger of a node's components. While a thread works for one of a host's groups, each line names the group and the
+ * host chooses the log level, because a line that is useful for one node is noise for ten thousand groups. A message is
+ * always a single line, because its arguments may come from peers and clients. Thread-safe.
  */
 public final class NodeLog extends LegacyAbstractLogger {
 
-    /** A group of a host. */
+    /** The logging context of a hosted group. */
     public interface Speaker {
 
-        /** {@return what its lines begin with} */
+        /** {@return the prefix of the group's log lines} */
         String prefix();
 
-        /** {@return the level of a line that a single node would write at this one} */
+        /** {@return the level to use for a line that a standalone node would log at the given level} */
         Level level(Level wanted);
     }
 
@@ -44,7 +44,7 @@ public final class NodeLog extends LegacyAbstractLogger {
         return new NodeLog(LoggerFactory.getLogger(type));
     }
 
-    /** From now on the calling thread works for a group; null if for none. */
+    /** Sets the group for which the calling thread logs from now on; null for none. */
     public static void speakFor(@Nullable Speaker speaker) {
         SPEAKER.set(speaker);
     }
@@ -65,7 +65,7 @@ public final class NodeLog extends LegacyAbstractLogger {
         if (line instanceof CallerBoundaryAware located) {
             located.setCallerBoundary(getFullyQualifiedCallerName());
         }
-        // The name of a group may have braces, so it cannot be a part of the pattern.
+        // A group's name may contain braces, so it cannot be part of the pattern.
         String prefix = speaker == null ? "" : speaker.prefix();
         String formatted = MessageFormatter.basicArrayFormat(pattern, arguments);
         String message = PeerText.oneLine(prefix + formatted);

@@ -14,9 +14,9 @@ final class OutageDetector {
     private boolean leaderChanged = true;
     private long pauses;
     private long chosenUpTo;
-    private boolean waiting; // for a slot to be chosen, since waitingSinceNanos
+    private boolean waiting; // whether the leader has waited for a slot to be chosen since waitingSinceNanos
     private long waitingSinceNanos;
-    private boolean blocked; // without a break since blockedSinceNanos
+    private boolean blocked; // whether the leader has been blocked continuously since blockedSinceNanos
     private long blockedSinceNanos;
 
     void leaderChanged() {
@@ -33,7 +33,9 @@ final class OutageDetector {
         blocked = isBlocked;
     }
 
-    /** Records the state of the pipeline. Call it after proposing, too, because a hosted group may get no further turn. */
+    /**
+     * Records the state of the pipeline. Also call it after proposing, because a hosted group may get no further turn.
+     */
     void track(Replica leader, long nowNanos) {
         if (!waiting || leader.chosenUpTo() != chosenUpTo) {
             waitingSinceNanos = nowNanos;

@@ -26,9 +26,9 @@ public final class Renewal {
     private final Runnable askSessions;
     private boolean asked; // the list of sessions was requested
     private boolean dropped; // the pending response is obsolete
-    private long askedMillis; // in log time; NONE if the batch only advances the time
+    private long askedMillis; // the log time of the request; NONE if the batch only advances the time
     private List<Long> left = List.of(); // ids of the sessions still to refresh
-    private boolean all; // left still contains every open session
+    private boolean all; // whether the remaining ids still include every open session
     private long lastSlot; // slot of the last refresh batch; 0 until all batches are proposed
 
     Renewal(LongSupplier logMillis, Runnable askSessions) {

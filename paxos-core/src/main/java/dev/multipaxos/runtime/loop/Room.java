@@ -45,6 +45,6 @@ public sealed class Room permits PartOfRoom {
 
     @Override
     public String toString() {
-        return count + " of " + countMax + " calls and " + bytes + " of " + bytesMax + " bytes wait";
+        return count + " of " + countMax + " calls and " + bytes + " of " + bytesMax + " bytes are pending";
     }
 }

@@ -29,7 +29,7 @@ import org.slf4j.Logger;
 public final class SessionGrace {
     private static final Logger LOG = NodeLog.of(SessionGrace.class);
 
-    /** Clients renew at least every 25 s, so a session that has this much time left needs no help. */
+    /** Clients renew at least every 25 s, so a session that has this much time left needs no renewal by the leader. */
     private static final long SAFE_AGE_MILLIS = Timing.SESSION_TIMEOUT.toMillis() / 2;
 
     /** Limits how long commands wait if the sessions need several batches. Each round covers one timeout. */
@@ -42,7 +42,10 @@ public final class SessionGrace {
         /** {@return the log time} */
         long logTimeMillis();
 
-        /** {@return the log time at which the longest idle session was used; {@link Long#MAX_VALUE} if there is none} */
+        /**
+         * {@return the log time at which the least recently used session was last used; {@link Long#MAX_VALUE} if there
+         * is none}
+         */
         long oldestUseMillis();
 
         /** Requests {@link Sessions#renewableIds}. The receiver is called later, on the event loop. */
@@ -67,7 +70,7 @@ public final class SessionGrace {
         final long marker;
         final long lastStampMillis;
         long stampMillis;
-        int proposed; // ids of the current round
+        int proposed; // the number of ids already proposed in the current round
         long lastSlot;
 
         Rounds(List<Long> ids, long marker, long firstStampMillis, long lastStampMillis) {
@@ -84,7 +87,7 @@ public final class SessionGrace {
     private final int idsPerBatch;
     private final OutageDetector outages = new OutageDetector();
 
-    private boolean pending; // an outage has not been made up for
+    private boolean pending; // an outage has occurred, and the sessions have not been renewed yet
     private long outageEndNanos;
     private @Nullable Request request;
     private @Nullable Rounds rounds;
@@ -116,16 +119,15 @@ public final class SessionGrace {
         outages.blocked(true, nowNanos);
     }
 
-    /** Records that the leader has proposed something. */
+    /** Records the state of the pipeline after the leader has proposed. */
     public void proposed(Replica leader, long nowNanos) {
         outages.track(leader, nowNanos);
     }
 
     /**
      * Checks for an outage, and continues the renewal that it requires. Call it in each turn of a leader, after the
-     * clock was read. An idle leader renews nothing, because sessions expire only in a batch.
-     *
-     * @param hasWork whether the leader has something to propose
+     * clock was read. An idle leader renews no sessions, because sessions expire only in a batch.
+     * @param hasWork whether the leader has commands to propose
      * @return whether the leader may propose batches with the current time
      */
     public boolean advance(Driver driver, boolean hasWork, long nowNanos) {
@@ -144,7 +146,10 @@ public final class SessionGrace {
         return mayPropose;
     }
 
-    /** {@return whether a batch that cannot wait for a renewal may have the current time, or needs {@link #heldStampMillis}} */
+    /**
+     * {@return whether a batch that cannot wait for a renewal may use the current time} Otherwise it must use {@link
+     * #heldStampMillis}.
+     */
     public boolean permitsCurrentTime(Replica leader, long nowNanos) {
         checkForOutage(leader, nowNanos);
         return rounds == null
@@ -228,8 +233,8 @@ public final class SessionGrace {
     }
 
     /**
-     * A session does not expire in a batch that has a command of it, so a single batch can cover any outage. Several
-     * batches can advance log time only by a timeout in each round.
+     * Plans the renewal. A session does not expire in a batch that contains one of its commands, so a single batch can
+     * cover any outage. If several batches are needed, each round can advance log time by at most one timeout.
      */
     private Rounds plan(List<Long> ids, long endMillis) {
         long beginMillis = table.logTimeMillis();
@@ -237,7 +242,8 @@ public final class SessionGrace {
         if (ids.size() <= idsPerBatch || endMillis - table.oldestUseMillis() <= timeoutMillis) {
             return new Rounds(ids, marker, endMillis, endMillis);
         } else if ((endMillis - beginMillis) / timeoutMillis < ROUNDS_MAX) {
-            // Without the marker, a leader that takes over between two rounds does not count them as silence.
+            // No marker is set, so a leader that takes over between two rounds does not count them as client
+            // inactivity.
             return new Rounds(ids, 0, beginMillis, endMillis);
         }
         LOG.warn(
@@ -271,8 +277,8 @@ public final class SessionGrace {
     }
 
     /**
-     * A renewal that was itself delayed is repeated. The tolerance grows, so that a cluster that needs more than five
-     * seconds for every slot still gets to its commands.
+     * Ends a renewal. A renewal that was itself delayed is repeated. The tolerance grows each time, so that a cluster
+     * that needs more than five seconds for every slot still proposes its commands.
      */
     private void finish(Rounds done) {
         if (renewedMillis != NONE) {

@@ -8,37 +8,48 @@ import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 
 /**
- * The clock that a leader stamps batches with ({@code docs/guide/clocks.md}). Log time can never go back, and takes idle sessions with it. So
- * it goes on as the monotonic clock does, and is led to the wall clock: at once where that is a little ahead; in steps, with all
- * sessions kept alive before each, where it is far ahead; and by going on more slowly where it is behind. Owned by the event loop.
+ * The clock with which a leader timestamps batches ({@code docs/guide/clocks.md}). Log time never goes back, and
+ * advancing it expires idle sessions. This clock therefore advances with the monotonic clock, and converges on the wall
+ * clock. If the wall clock is slightly ahead, it is followed immediately. If it is far ahead, this clock catches up in
+ * steps, and all sessions are renewed before each step. If it is behind, this clock runs more slowly. Owned by the
+ * event loop.
  */
 public final class StampClock {
     private static final Logger LOG = NodeLog.of(StampClock.class);
 
-    /** A wall clock that is no further ahead is followed at once. */
+    /** A wall clock that is ahead by at most this much is followed immediately. */
     public static final long NEAR_MILLIS = 5_000;
-    /** One that is further ahead is not followed: one wrong clock must not take the log along for ever. */
+    /** A wall clock that is further ahead is ignored, so that one wrong clock cannot permanently move log time. */
     static final long FAR_MILLIS = Duration.ofDays(7).toMillis();
-    /** After a renewal of all sessions log time may be so far from when they were asked for: as long again is left to their clients. */
+    /**
+     * How far log time may advance beyond the time at which a renewal listed the sessions. Their clients then have at
+     * least as much time left.
+     */
     private static final long REACH_MILLIS = Timing.SESSION_TIMEOUT.toMillis() / 2 - NEAR_MILLIS;
-    /** The start of 2020, before this library: a clock that says less was not set yet. */
+    /** The start of 2020, which predates this library. A clock that shows an earlier time has not been set. */
     private static final long UNSET_MILLIS = 1_577_836_800_000L;
 
-    /** Renewals begin so long after one another, at least: an hour is made up for in less than a minute. */
+    /**
+     * The minimum interval between the starts of two renewals. At this pace, catching up an hour takes less than a
+     * minute.
+     */
     private static final long PACE_MILLIS = 200;
 
-    /** The clock is corrected once in so many milliseconds: ahead by one part in 100 of them, back by one in 10. */
+    /**
+     * The interval between corrections of this clock. A correction adds at most 1% of the interval, or subtracts at
+     * most 10%.
+     */
     private static final long CORRECT_MILLIS = 100;
 
     /**
-     * A batch that should have fired a timer may never be chosen, or the state machine may have left the timer as it
-     * is.
+     * The interval for retrying a due timer. The batch that should have fired it may never be chosen, or the state
+     * machine may have left the timer unchanged.
      */
     private static final long TIMER_AGAIN_MILLIS = 1_000;
 
     private static final long NEVER = Long.MIN_VALUE;
 
-    /** How the wall clock stands to the time of the log. */
+    /** The position of the wall clock relative to log time. */
     private enum Standing {
         NEAR,
         AHEAD,
@@ -52,30 +63,29 @@ public final class StampClock {
     private final LongSupplier timerMillis;
     private final Renewal renewal;
 
-    private long looked; // monotonic time of the last look
-    private long wall; // what the wall clock said then
-    private long time; // what it was then, as far as the log and the monotonic clock can tell
-    private boolean unset; // the wall clock was certainly wrong at the start, and nobody has set it yet
+    private long looked; // the monotonic time of the last reading
+    private long wall; // the wall clock at the last reading
+    private long time; // the time at the last reading, derived from the log and the monotonic clock
+    private boolean unset; // the wall clock was certainly wrong at startup, and has not been set since
     private long uncorrected; // milliseconds that have passed since the last correction
     private long stamped; // the last stamp
-    private long stampedAt; // monotonic
-    private long heard; // the last time of the log that another leader made
-    private long doubted = NEVER; // since when other leaders' stamps are far behind this clock; monotonic
-    private long doubtedMillis; // the time of the log then
-    private long renewed = NEVER; // when the last renewal began; monotonic
+    private long stampedAt; // the monotonic time of the last stamp
+    private long heard; // the last log time that came from another leader
+    private long doubted = NEVER; // the monotonic time since which other leaders' stamps are far behind this clock
+    private long doubtedMillis; // the log time at that moment
+    private long renewed = NEVER; // the monotonic time at which the last renewal began
     private Standing standing = Standing.NEAR;
     private boolean isReadRarely;
     private long pauses;
 
     /**
-     * Starts from what the wall clock says now: how long a log has stood still that nobody led, only that can tell.
-     *
+     * Creates a clock that starts at the wall-clock time, because only the wall clock shows how long the log has had no
+     * leader.
      * @param wallMillis milliseconds since 1970
-     * @param monotonicMillis milliseconds since anything
-     * @param logMillis the time of the log, as far as this node has executed it
-     * @param timerMillis when the state machine wants to be woken, in the time of the log; {@link Long#MAX_VALUE} if it
-     *     does not
-     * @param askSessions asks which sessions are open; {@link #onOpenSessions} is told
+     * @param monotonicMillis milliseconds since an arbitrary origin
+     * @param logMillis the log time, as far as this node has executed the log
+     * @param timerMillis the log time of the state machine's next timer; {@link Long#MAX_VALUE} if it has none
+     * @param askSessions requests the open sessions, which are then passed to {@link #onOpenSessions}
      */
     public StampClock(
             LongSupplier wallMillis,
@@ -96,13 +106,17 @@ public final class StampClock {
     }
 
     /**
-     * Hours may pass between two looks. The monotonic clock itself leaves out the times in which the process has slept.
+     * Allows hours to pass between two readings. The supplied monotonic clock must itself exclude the periods in which
+     * the process was suspended.
      */
     public void readRarely() {
         isReadRarely = true;
     }
 
-    /** {@return in how many milliseconds a leader has something to propose; {@link Long#MAX_VALUE} if never} */
+    /**
+     * {@return the milliseconds until a leader must propose a batch for a timer or renewal; {@link Long#MAX_VALUE} if
+     * never}
+     */
     public long dueInMillis() {
         if (standing == Standing.AHEAD || renewal.hasCommands()) {
             return 0;
@@ -114,20 +128,23 @@ public final class StampClock {
         return Math.max(0, timer > stamped ? timer - now() : stampedAt + TIMER_AGAIN_MILLIS - looked);
     }
 
-    /** Learns which sessions are open, having asked for them. */
+    /** Receives the requested ids of the open sessions. */
     public void onOpenSessions(List<Long> ids) {
         renewal.onOpenSessions(ids);
     }
 
-    /** {@return what must be proposed so that log time may go on faster than time passes} */
+    /** {@return the session renewal that must be proposed before log time may advance faster than real time} */
     public Renewal renewal() {
         return renewal;
     }
 
-    /** Reads the clocks: often, whoever leads. What it means is said by {@link #lead} or {@link #follow}. */
+    /**
+     * Reads the clocks. Call it frequently in every role, and then call {@link #lead} or {@link #follow} to evaluate
+     * the reading.
+     */
     public void look() {
         long now = monotonicMillis.getAsLong();
-        // A node that slept longer has heard no client meanwhile.
+        // Cap the elapsed time: a node that was paused for longer has received no client messages during the pause.
         long elapsed = now - looked;
         long passed = isReadRarely ? elapsed : Math.min(elapsed, NEAR_MILLIS);
         looked = now;
@@ -144,7 +161,9 @@ public final class StampClock {
         }
     }
 
-    /** Another member leads. If what it stamps stays far behind this clock, then this clock is not believed. */
+    /**
+     * Updates this clock while another member leads. If the leader's stamps stay far behind, this clock adopts them.
+     */
     public void follow() {
         long log = logMillis.getAsLong();
         if (log == heard) {
@@ -154,7 +173,7 @@ public final class StampClock {
         if (log > time - NEAR_MILLIS) {
             time = Math.max(time, log);
             doubted = NEVER;
-        } else if (doubted == NEVER || isCatchingUp(log)) { // perhaps an old slot that was learned late
+        } else if (doubted == NEVER || isCatchingUp(log)) { // this may be an old slot that was learned late
             doubted = looked;
             doubtedMillis = log;
         } else if (looked - doubted > NEAR_MILLIS) {
@@ -163,14 +182,15 @@ public final class StampClock {
     }
 
     /**
-     * New stamps go on as this clock does, and old ones do not. It matters in a group that rests, where no new stamp
-     * may follow to put this clock right again.
+     * Returns whether the stamps are old ones that this node is catching up on. New stamps advance at the rate of this
+     * clock, and old ones do not. This matters in a quiescent group, where no new stamp may follow to correct this
+     * clock.
      */
     private boolean isCatchingUp(long log) {
         return isReadRarely && Math.abs((log - doubtedMillis) - (looked - doubted)) > NEAR_MILLIS / 2;
     }
 
-    /** This node leads, and knows the log to be chosen up to a slot. */
+    /** Updates this clock while this node leads, given the end of the chosen prefix. */
     public void lead(long chosenUpTo) {
         long log = Math.max(stamped, logMillis.getAsLong());
         time = Math.max(time, wall < log ? log : log - NEAR_MILLIS);
@@ -203,15 +223,16 @@ public final class StampClock {
         return Math.max(time, Math.min(wall, time + NEAR_MILLIS));
     }
 
-    /** {@return whether a timer is due for which no batch is on its way} */
+    /** {@return whether a timer is due and no batch is in flight to fire it} */
     public boolean isTimerDue() {
         long timer = timerMillis.getAsLong();
         return timer <= now() && (timer > stamped || looked - stampedAt >= TIMER_AGAIN_MILLIS);
     }
 
     /**
-     * {@return the stamp for a batch in which no session expires} The first time that a clock is set it is followed there, however far; what
-     * comes behind follows when that batch is executed, for it may never be chosen.
+     * {@return the stamp for a batch that renews all sessions} When the wall clock is set for the first time, this
+     * stamp follows it by any distance. Later stamps follow only after that batch is executed, because it may never be
+     * chosen.
      */
     public long stampOfAll() {
         return unset ? Math.max(time, wall) : stamp();
@@ -234,25 +255,27 @@ public final class StampClock {
         Instant clock = Instant.ofEpochMilli(wall);
         Instant log = Instant.ofEpochMilli(time);
         switch (now) {
-            case NEAR -> LOG.info("this machine's clock, {}, and the log's time agree again", clock);
+            case NEAR -> LOG.info("this machine's clock, {}, and log time agree again", clock);
             case AHEAD ->
                 LOG.warn(
-                        "this machine's clock says {}, the log's time is {}: it catches up, an hour in a minute. If the clock is wrong, set it"
-                                + " right now, or stop this node: log time never goes back",
+                        "this machine's clock shows {}, but log time is {}: log time is catching up, at an"
+                                + " hour per minute. If the clock is wrong, correct it now or stop this node: log"
+                                + " time never goes back",
                         clock,
                         log);
             case FAR_AHEAD ->
                 LOG.warn(
-                        "this machine's clock says {}, the log's time is {}: that is too far behind to catch up, so it goes on from there. If the"
-                                + " clock is wrong, set it right; if it is right, stop all members, and start them again",
+                        "this machine's clock shows {}, but log time is {}: that is too far behind to catch"
+                                + " up, so log time continues from there. If the clock is wrong, correct it; if it is"
+                                + " right, stop all members and start them again",
                         clock,
                         log);
             case BEHIND ->
                 LOG.warn(
-                        "this machine's clock says {}, but the log's time is {} already: it goes on from there, a tenth slower, until the clock"
-                                + " has caught up. If the clock is wrong, set it right; if it is right, another member's is or was ahead: see to that one",
-                        clock,
-                        log);
+                        "this machine's clock shows {}, but log time is already {}: log time continues from"
+                                + " there, 10% slower, until the clock has caught up. If the clock is wrong, correct"
+                                + " it; if it is right, another member's clock is or was ahead: correct that one",
+                        clock, log);
         }
     }
 }

@@ -4,7 +4,8 @@ import dev.multipaxos.bytes.Bytes;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One client in the table of {@link Sessions}: a floor, and the answers at or above it, at their sequence modulo the capacity.
+ * One client's entry in {@link Sessions}. It holds a floor and the results at or above the floor, indexed by sequence
+ * number modulo the capacity.
  */
 final class Session {
     private static final int CAPACITY_MIN = 16;
@@ -19,10 +20,10 @@ final class Session {
      */
     int graces;
 
-    /** For how long the client was silent before those renewals while the cluster was available. Not replicated. */
+    /** How long the client was inactive before those renewals while the cluster was available. Not replicated. */
     long silentMillis;
 
-    /** Its neighbours in {@link SessionsByUse}. */
+    /** The neighbors of this session in {@link SessionsByUse}. */
     @Nullable
     Session older;
 
@@ -31,7 +32,7 @@ final class Session {
 
     long floor = 1;
 
-    /** What the answers count, each with {@link Sessions#ANSWER_OVERHEAD_BYTES}. */
+    /** The accounted size of the results, including {@link Sessions#ANSWER_OVERHEAD_BYTES} for each. */
     long bytes;
 
     @Nullable
@@ -50,10 +51,11 @@ final class Session {
         noteGone(placesBelow(below), entries);
     }
 
-    /** {@return how many places an acknowledgement frees; none if it is older than what was said before} */
+    /** {@return how many entries an acknowledgement frees; 0 if it is older than an earlier acknowledgement} */
     private int placesBelow(long acknowledged) {
         return (int)
-                Math.max(0, Math.min(acknowledged - floor, answers.length)); // compared as long: it may be far below
+                // compared as long, because it may be far below the floor
+                Math.max(0, Math.min(acknowledged - floor, answers.length));
     }
 
     private void noteGone(int places, SessionEntries entries) {
@@ -64,13 +66,13 @@ final class Session {
         }
     }
 
-    /** The session is gone, and all its answers. */
+    /** Records the removal of the session and all its results. */
     void noteGone(SessionEntries entries) {
         entries.sessionGone(id);
         noteGone(answers.length, entries);
     }
 
-    /** Forgets what is acknowledged; and gives back the room that many open commands have needed, when none is left. */
+    /** Discards the acknowledged results. If no result remains, the array shrinks to its minimum size. */
     void raiseFloor(long acknowledgedBelow) {
         for (int place = 0; place < placesBelow(acknowledgedBelow); place++) {
             long sequence = floor + place;
@@ -99,7 +101,7 @@ final class Session {
         bytes += answer.length() + Sessions.ANSWER_OVERHEAD_BYTES;
     }
 
-    /** A few bytes of a large array, of the command's for instance, must not keep all of it. */
+    /** Copies a result that is a slice, so that a few bytes do not retain a large array such as the command's. */
     private static Bytes own(Bytes answer) {
         return answer.length() == answer.array().length ? answer : Bytes.wrap(answer.toArray());
     }

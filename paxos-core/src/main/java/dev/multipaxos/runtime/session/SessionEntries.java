@@ -90,11 +90,12 @@ final class SessionEntries {
             } else if (value != null && kind == ANSWER && key.remaining() == 16) {
                 answers.computeIfAbsent(key.getLong(), none -> new TreeMap<>()).put(key.getLong(), value);
             } else {
-                throw new WireException("the state machine's store holds an entry that is none: " + entry, null);
+                throw new WireException("the state machine's store holds an invalid entry: " + entry, null);
             }
         }
         if (byId.size() != answers.size()) {
-            throw new WireException("the state machine's store holds answers of sessions that it does not hold", null);
+            throw new WireException(
+                    "the state machine's store holds results of sessions that it does not contain", null);
         }
         List<Stored> sessions = new ArrayList<>(byId.values());
         sessions.sort(Comparator.comparingLong(Stored::place));

@@ -27,9 +27,9 @@ public record SessionRules(long timeoutMillis, int window, int sessionsMax, long
      */
     public SessionRules {
         if (timeoutMillis < 1 || sessionsMax < 1 || answerBytesMax < 0 || Integer.bitCount(window) != 1) {
-            throw new IllegalArgumentException("a session table with a time-out of " + timeoutMillis
-                    + " ms, a window of " + window + " and room for " + sessionsMax + " sessions and "
-                    + answerBytesMax + " bytes of answers");
+            throw new IllegalArgumentException(
+                    "invalid session table: a timeout of " + timeoutMillis + " ms, a window of " + window + ", at most "
+                            + sessionsMax + " sessions and " + answerBytesMax + " bytes of results");
         }
     }
 }

@@ -16,38 +16,44 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The replicated table that makes a command execute at most once however often it is sent ({@code docs/internals/protocol.md} §10). It is
- * a function of the log alone, the same on every member: no clock but log time, and iterated in the order of last use, which
- * the log determines.
+ * The replicated table that makes a command execute at most once, however often it is sent ({@code
+ * docs/internals/protocol.md} §10). It is a function of the log alone, and so is the same on every member: it uses only
+ * log time, and iterates in the order of last use, which the log determines.
  *
- * <p>Owned by the thread that executes.
+ * <p>Owned by the thread that executes the log.
  */
 public final class Sessions {
 
-    /** What to do with a command. */
+    /** The decision on how to handle a command. */
     public enum Verdict {
-        /** Execute it, and {@link #answer} it. */
+        /** The caller must execute the command and record its result with {@link #answer}. */
         EXECUTE,
-        /** It was executed before: {@link #remembered} is the answer. */
+        /** The command was executed before, and {@link #remembered} returns its result. */
         REPEATED,
-        /** It was executed before, or given up, and its answer was acknowledged. */
+        /** The command was executed before or abandoned, and the client has acknowledged it. */
         ACKNOWLEDGED,
-        /** It is too far ahead of the session's floor: void. */
+        /** The command is too far ahead of the session's floor, and is not executed. */
         OUTSIDE_WINDOW,
-        /** There is no such session (any more): void. */
+        /** The session does not exist or has expired, so the command is not executed. */
         EXPIRED
     }
 
-    /** What an answer counts besides its bytes: an empty one must not be free. Part of what is replicated. */
+    /**
+     * The size that is accounted for each result in addition to its bytes, so that empty results count too. It affects
+     * the replicated state.
+     */
     static final int ANSWER_OVERHEAD_BYTES = 64;
 
-    /** A slot's sessions are numbered from its first id; more than these do not fit into a batch. */
+    /** The number of low bits of a session id that number the sessions opened in one slot. No batch can open more. */
     private static final int OPENED_PER_SLOT_BITS = 20;
 
-    /** Set in {@code acknowledgedBelow} of a keep-alive that a leader proposes after an outage. No sequence gets this far. */
+    /**
+     * The bit that is set in {@code acknowledgedBelow} of a keep-alive that a leader proposes after an outage. No
+     * sequence number is this large.
+     */
     private static final long GRACE_BIT = 1L << 62;
 
-    /** How often log time advances while {@link #nextTickMillis} asks for it. */
+    /** The interval at which log time advances while {@link #nextTickMillis} requests it. */
     private static final long TICK_MILLIS = 2_000;
 
     private final long timeoutMillis;
@@ -58,12 +64,13 @@ public final class Sessions {
     private long logTimeMillis;
     private long slot;
     private int openedInSlot;
-    private long answerBytes; // of all sessions
-    private int suspects; // sessions with more than one grace
-    private @Nullable SessionEntries changes; // null: nobody wants to know
-    private final Map<Long, Session> changed = new LinkedHashMap<>(); // since they were last taken
-    private long lastPlace; // in the order of last use
-    private final List<Long> ended = new ArrayList<>(); // since they were last taken
+    private long answerBytes; // the total of all sessions
+    private int suspects; // the number of sessions that a leader has renewed after more than one outage
+    private @Nullable SessionEntries changes; // null if changes are not tracked
+    // sessions changed since the changes were last taken
+    private final Map<Long, Session> changed = new LinkedHashMap<>();
+    private long lastPlace; // the last assigned position in the order of last use
+    private final List<Long> ended = new ArrayList<>(); // sessions ended since the last call of takeEnded
 
     public Sessions(SessionRules rules) {
         this.timeoutMillis = rules.timeoutMillis();
@@ -73,10 +80,9 @@ public final class Sessions {
     }
 
     /**
-     * Begins a batch: log time moves.
-     *
+     * Begins a batch and advances log time.
      * @param batchSlot the slot that is executed
-     * @param stampMillis the batch's stamp
+     * @param stampMillis the batch's timestamp
      */
     public void beginBatch(long batchSlot, long stampMillis) {
         slot = batchSlot;
@@ -84,7 +90,10 @@ public final class Sessions {
         logTimeMillis = Math.max(logTimeMillis, stampMillis);
     }
 
-    /** Notes that the batch holds a command of a session, which thereby does not expire. Before {@link #expire}. */
+    /**
+     * Records that the batch contains a command of a session, which keeps the session alive. Call it before {@link
+     * #expire}.
+     */
     public void touch(long session) {
         Session found = use(session);
         if (found != null) {
@@ -124,8 +133,9 @@ public final class Sessions {
     }
 
     /**
-     * {@return the sessions that a leader renews after an outage, the longest idle first} A session is left out once
-     * its client has been silent for a timeout of available time, so that repeated outages cannot keep it open.
+     * {@return the sessions that a leader renews after an outage, least recently used first} A session is omitted once
+     * its client has been inactive for a full timeout while the cluster was available, so that repeated outages cannot
+     * keep it open.
      */
     public List<Long> renewableIds() {
         return byLastUse.stream()
@@ -143,13 +153,16 @@ public final class Sessions {
         return suspects == 0 ? Long.MAX_VALUE : logTimeMillis + TICK_MILLIS;
     }
 
-    /** {@return the log time at which the longest idle session was used; {@link Long#MAX_VALUE} if there is none} */
+    /**
+     * {@return the log time at which the least recently used session was last used; {@link Long#MAX_VALUE} if there is
+     * none}
+     */
     public long oldestUseMillis() {
         Session eldest = byLastUse.eldest();
         return eldest == null ? Long.MAX_VALUE : eldest.lastUseMillis;
     }
 
-    /** Ends the sessions that were not used for the time-out, up to this batch's log time. */
+    /** Ends the sessions that have been unused for longer than the timeout, as of this batch's log time. */
     public void expire() {
         for (Session eldest = byLastUse.eldest(); eldest != null; eldest = byLastUse.eldest()) {
             if (logTimeMillis - eldest.lastUseMillis <= timeoutMillis) {
@@ -159,10 +172,10 @@ public final class Sessions {
         }
     }
 
-    /** Opens a session. If there are too many, the one that was idle longest goes. */
+    /** Opens a session. If the table is full, the least recently used session is evicted. */
     public long open() {
         if (byLastUse.size() >= sessionsMax) {
-            remove(Objects.requireNonNull(byLastUse.eldest(), "there may be no session at all"));
+            remove(Objects.requireNonNull(byLastUse.eldest(), "the session table is full but has no session to evict"));
         }
         long id = (slot << OPENED_PER_SLOT_BITS) + openedInSlot++;
         byLastUse.add(new Session(id, logTimeMillis));
@@ -170,12 +183,12 @@ public final class Sessions {
         return id;
     }
 
-    /** Tells whether a session is there; that counts as use, as every command of it does. */
+    /** Returns whether a session exists. Like every command, this counts as a use of the session. */
     public boolean keepAlive(long session) {
         return use(session) != null;
     }
 
-    /** Ends a session; false if there is none. */
+    /** Ends a session. Returns false if it does not exist. */
     public boolean close(long session) {
         Session closed = byLastUse.use(session);
         if (closed == null) {
@@ -185,7 +198,7 @@ public final class Sessions {
         return true;
     }
 
-    /** Finds a session and makes it the one last used. */
+    /** Finds a session and marks it as most recently used. */
     private @Nullable Session use(long id) {
         Session found = byLastUse.use(id);
         if (found != null && changes != null) {
@@ -206,7 +219,7 @@ public final class Sessions {
         }
     }
 
-    /** Judges a command, after it has raised its session's floor. */
+    /** Raises the session's floor, and then decides how to handle a command. */
     public Verdict judge(long id, long sequence, long acknowledgedBelow) {
         Session session = use(id);
         if (session == null) {
@@ -227,20 +240,21 @@ public final class Sessions {
         return session.answer(sequence) == null ? Verdict.EXECUTE : Verdict.REPEATED;
     }
 
-    /** {@return the answer to a command that was just judged to be repeated} */
+    /** {@return the stored result of a command that was just found to be a duplicate} */
     public Bytes remembered(long id, long sequence) {
-        Session session = Objects.requireNonNull(byLastUse.use(id), "the session has gone");
-        return Objects.requireNonNull(session.answer(sequence), "the answer has gone");
+        Session session = Objects.requireNonNull(byLastUse.use(id), "the session no longer exists");
+        return Objects.requireNonNull(session.answer(sequence), "the result no longer exists");
     }
 
     /**
-     * Keeps the answer to a command that was executed. If all answers are too many bytes then, the session with most of them
-     * goes: whoever does not acknowledge what it was told loses its own session, and not somebody else's.
+     * Stores the result of an executed command. If the results then exceed the total limit, the session with the most
+     * bytes is evicted. A client that does not acknowledge its results thus loses its own session, and not another
+     * client's.
      */
     public void answer(long session, long sequence, Bytes answer) {
         Session found = use(session);
         if (found == null) {
-            throw new IllegalStateException("session " + session + " ended while a command of it ran");
+            throw new IllegalStateException("session " + session + " ended while one of its commands ran");
         }
         long before = found.bytes;
         found.put(sequence, answer);
@@ -253,7 +267,7 @@ public final class Sessions {
         }
     }
 
-    /** The session with most bytes of answers; of several the one with the lowest id. */
+    /** Returns the session with the most bytes of results. The lowest id breaks a tie. */
     private Session largest() {
         return byLastUse.stream()
                 .max(Comparator.<Session>comparingLong(session -> session.bytes)
@@ -261,9 +275,7 @@ public final class Sessions {
                 .orElseThrow();
     }
 
-    /**
-     * {@return the sessions that ended since the last time, however they did, in that order} To be asked in every slot.
-     */
+    /** {@return the sessions that ended for any reason since the last call, in order} Call it in every slot. */
     public List<Long> takeEnded() {
         if (ended.isEmpty()) {
             return List.of();
@@ -273,7 +285,7 @@ public final class Sessions {
         return taken;
     }
 
-    /** {@return what the answers of all sessions count, each with {@link #ANSWER_OVERHEAD_BYTES}} */
+    /** {@return the accounted size of all results, including {@link #ANSWER_OVERHEAD_BYTES} for each} */
     public long answerBytes() {
         return answerBytes;
     }
@@ -288,16 +300,15 @@ public final class Sessions {
         return byLastUse.stream().map(session -> session.id).toList();
     }
 
-    /** {@return the time of the log, in milliseconds since 1970} */
+    /** {@return the log time, in milliseconds since 1970} */
     public long logTimeMillis() {
         return logTimeMillis;
     }
 
     /**
-     * Captures the table. That costs an object and a copy of an array of references for each session, so at most {@link
-     * dev.multipaxos.Limits#SESSIONS_MAX} times; no answer is copied.
-     *
-     * @return what later batches do not change
+     * Captures the table. This allocates one object and copies one array of references for each of at most {@link
+     * dev.multipaxos.Limits#SESSIONS_MAX} sessions. The results are not copied.
+     * @return a view that later batches do not modify
      */
     public SessionTable capture() {
         List<SessionTable.Entry> sessions = new ArrayList<>(byLastUse.size());
@@ -308,16 +319,15 @@ public final class Sessions {
     }
 
     /**
-     * Becomes a table that was written, in the same order of last use.
-     *
-     * @param header what the snapshot began with
-     * @param in stands before the sessions; behind them afterwards
-     * @throws WireException if these cannot be; the table is as it was
-     * @throws IOException if {@code in} fails; the table is as it was
+     * Restores the table from a snapshot, preserving the order of last use.
+     * @param header the snapshot's header
+     * @param in the snapshot, positioned before the sessions; on return it is positioned after them
+     * @throws WireException if the sessions are invalid; the table is unchanged
+     * @throws IOException if {@code in} fails; the table is unchanged
      */
     public void restore(SnapshotPart.Header header, InputStream in) throws IOException {
         if (header.sessions() > sessionsMax) {
-            throw new WireException(header.sessions() + " sessions; there are never more than " + sessionsMax, null);
+            throw new WireException(header.sessions() + " sessions exceed the maximum of " + sessionsMax, null);
         }
         Map<Long, Session> read = new LinkedHashMap<>();
         long eldestMillis = Long.MIN_VALUE;
@@ -325,11 +335,11 @@ public final class Sessions {
             SnapshotPart.Session part = SnapshotCodec.readSession(in);
             long usedMillis = part.lastUseMillis();
             if (usedMillis < eldestMillis || usedMillis > header.logTimeMillis()) {
-                throw new WireException("session " + part.id() + " is not in its place by last use", null);
+                throw new WireException("session " + part.id() + " is not in the order of last use", null);
             }
             eldestMillis = usedMillis;
             if (read.put(part.id(), restored(part, in)) != null) {
-                throw new WireException("session " + part.id() + " comes twice", null);
+                throw new WireException("session " + part.id() + " occurs twice", null);
             }
         }
         suspects = 0;
@@ -351,8 +361,8 @@ public final class Sessions {
             SnapshotPart.Answer answer = SnapshotCodec.readAnswer(in);
             if (answer.sequence() <= before || answer.sequence() - part.floor() >= window) {
                 throw new WireException(
-                        "session " + part.id() + " has an answer to command " + answer.sequence() + " behind " + before
-                                + ", and the floor " + part.floor(),
+                        "session " + part.id() + " has a result out of order or outside its window: command "
+                                + answer.sequence() + ", previous " + before + ", floor " + part.floor(),
                         null);
             }
             before = answer.sequence();
@@ -361,14 +371,14 @@ public final class Sessions {
         return session;
     }
 
-    /** From now on notes what changes; {@link #takeChanges} must be called after every slot. */
+    /** Starts tracking changes. From now on, {@link #takeChanges} must be called after every slot. */
     public void track() {
         changes = new SessionEntries();
     }
 
-    /** {@return what has changed since the last time} */
+    /** {@return the entries that have changed since the last call} */
     public List<DurableStateMachine.Entry> takeChanges() {
-        SessionEntries noted = Objects.requireNonNull(changes, "nothing is tracked");
+        SessionEntries noted = Objects.requireNonNull(changes, "changes are not tracked");
         noted.time(logTimeMillis);
         changed.values().forEach(session -> session.noteTo(noted));
         changed.clear();
@@ -377,7 +387,7 @@ public final class Sessions {
 
     /** {@return the whole table, as one change} */
     public List<DurableStateMachine.Entry> takeAll() {
-        SessionEntries noted = Objects.requireNonNull(changes, "nothing is tracked");
+        SessionEntries noted = Objects.requireNonNull(changes, "changes are not tracked");
         noted.take();
         changed.clear();
         byLastUse.stream().forEach(session -> {
@@ -395,10 +405,9 @@ public final class Sessions {
     }
 
     /**
-     * Becomes a table that was taken apart.
-     *
+     * Restores the table from the entries of a state machine's own store.
      * @param entries all entries, in any order
-     * @throws WireException if they are not what was stored
+     * @throws WireException if the entries are malformed or inconsistent
      */
     public void restore(List<DurableStateMachine.Entry> entries) throws WireException {
         SessionEntries.Table table = SessionEntries.read(entries);
@@ -413,8 +422,8 @@ public final class Sessions {
             for (Map.Entry<Long, Bytes> answer : stored.answers().entrySet()) {
                 if (answer.getKey() < stored.floor() || answer.getKey() - stored.floor() >= window) {
                     throw new WireException(
-                            "session " + stored.id() + " has an answer to command " + answer.getKey()
-                                    + ", and the floor " + stored.floor(),
+                            "session " + stored.id() + " has a result outside its window: command " + answer.getKey()
+                                    + ", floor " + stored.floor(),
                             null);
                 }
                 session.put(answer.getKey(), answer.getValue());

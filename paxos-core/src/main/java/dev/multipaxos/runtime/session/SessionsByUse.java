@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class SessionsByUse {
     private static final int PLACES_MIN = 8;
-    private static final long SPREAD = 0x9e3779b97f4a7c15L; // ids differ in their middle bits most of all
+    private static final long SPREAD = 0x9e3779b97f4a7c15L; // ids differ mostly in their middle bits
 
     private @Nullable Session[] places =
             new @Nullable Session[PLACES_MIN]; // linear probing; at least half of the places are free
