@@ -4,7 +4,7 @@ module dev.multipaxos.storage {
     requires static transitive org.jspecify;
     requires transitive dev.multipaxos;
     requires org.slf4j;
-    requires jdk.unsupported; // ExtendedOpenOption.DIRECT
+    requires jdk.unsupported; // This provides ExtendedOpenOption.DIRECT.
 
     exports dev.multipaxos.storage;
     exports dev.multipaxos.storage.disk to

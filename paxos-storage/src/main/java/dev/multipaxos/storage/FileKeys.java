@@ -14,13 +14,13 @@ import org.jspecify.annotations.Nullable;
  */
 final class FileKeys {
 
-    /** Stands for clear text in place of a key id, which is never empty. */
+    /** The placeholder for the key id of unencrypted data. A real key id is never empty. */
     private static final String CLEAR = "";
 
     private final Map<String, List<String>> byFile = new ConcurrentHashMap<>();
     private final boolean isEnabled;
 
-    /** A storage without keys has nothing to report, so it records nothing. */
+    /** Creates an instance. It is disabled for a storage without keys, which has no key usage to report. */
     FileKeys(boolean isEnabled) {
         this.isEnabled = isEnabled;
     }
@@ -51,7 +51,7 @@ final class FileKeys {
         byFile.remove(file);
     }
 
-    /** {@return whether some of a file was written with another key than this one; null stands for no key} */
+    /** {@return whether any part of a file was written with a different key than this one; null means no key} */
     boolean usesOtherKey(String file, @Nullable String key) {
         String wanted = key == null ? CLEAR : key;
         return byFile.getOrDefault(file, List.of()).stream().anyMatch(id -> !id.equals(wanted));

@@ -19,33 +19,37 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The snapshots in the directory of a {@link FileStorage}, each a file of its own, written under a name that is not that of a
- * snapshot until all of it is durable. An older one goes only when the name of the newer one is durable, too, and all of that was
- * written in this life or has been read: until then it is what is left if the newer one turns out to be damaged.
+ * The snapshots in the directory of a {@link FileStorage}, one per file. A file has a temporary name until all of it is
+ * durable. An older snapshot is deleted only when the newer snapshot's name is durable too, and the newer snapshot was
+ * either written in this run or read completely. Until then, the older one is the fallback if the newer one turns out
+ * to be corrupt.
  *
- * <p>What is known to be damaged is never the latest, and goes with the next that is committed. What could not be read is not the
- * latest either until it can be read again. What came from another cluster or a later version is not ours to remove.
+ * <p>A snapshot that is known to be corrupt is never returned as the latest, and is deleted when the next snapshot is
+ * committed. An unreadable snapshot is not returned as the latest until it can be read again. A snapshot from another
+ * cluster or a later version is never deleted.
  *
- * <p>Whether one is on trial, counts or was dismissed stands in its name, so that to say otherwise is a rename, which a full disk allows.
+ * <p>The file name records whether a snapshot is unverified (on trial), promoted or discarded. Changing that state is
+ * thus a rename, which succeeds even on a full disk.
  *
- * <p>Thread-safe. Every method may wait for the disk; writing and reading of content wait for nobody.
+ * <p>Thread-safe. Every method may block on the disk. Writing and reading a snapshot's content do not wait for other
+ * threads.
  */
 final class FileSnapshots implements SnapshotStore {
     private static final Logger LOG = LoggerFactory.getLogger(FileSnapshots.class);
 
-    /** In place of the number of a chunk: the header or the trailer, or that the file could not be opened. */
+    /** Used instead of a chunk number when the header or the trailer could not be read, or the file not opened. */
     static final long AROUND = -1;
 
-    /** A file in the directory; guarded by the store. */
+    /** A snapshot file in the directory. Guarded by the store. */
     static final class Stored {
-        volatile SnapshotName name; // only its kind changes
-        private @Nullable Id id; // once its header and its trailer were read
-        private @Nullable StorageException problem; // it is of no use
-        private @Nullable StorageException unread; // it could not be read when that was last tried
-        private long unreadChunk; // the number of the chunk that could not be; negative if it was what is around them
-        private boolean proven; // it was written in this life, or all of it was read
+        volatile SnapshotName name; // Only the kind changes.
+        private @Nullable Id id; // Set once the header and the trailer have been read.
+        private @Nullable StorageException problem; // Why the snapshot is unusable, if it is.
+        private @Nullable StorageException unread; // The error of the last read attempt, if that failed.
+        private long unreadChunk; // The number of the unreadable chunk, or AROUND.
+        private boolean proven; // Whether the file was written in this run, or read completely.
         private int readers;
-        private boolean unwanted; // its group has left, or a copy has replaced it
+        private boolean unwanted; // Whether its group has left, or a copy has replaced it.
 
         Stored(SnapshotName name) {
             this.name = name;
@@ -57,20 +61,19 @@ final class FileSnapshots implements SnapshotStore {
     private final Keyring keys;
     private final LongSupplier random;
     private final Remover remover;
-    private final List<Stored> all = new ArrayList<>(); // of equal slots the later one is the newer one
+    private final List<Stored> all = new ArrayList<>(); // For equal slots, the later element is newer.
     private final Set<SnapshotWriter> writers = new LinkedHashSet<>();
     private final Set<SnapshotReader> readers = new LinkedHashSet<>();
     private boolean closed;
 
     /**
-     * Finds what is in a locked directory, and removes what was not finished.
-     *
+     * Lists the snapshots in a locked directory, and deletes unfinished files.
      * @param disk the directory
-     * @param cluster stands for the cluster
-     * @param keys encrypt new ones, if that is wanted
-     * @param random draws the ids of files
-     * @param remover takes those that were replaced
-     * @throws IOException if the directory cannot be listed; nothing else that is wrong with a snapshot matters yet
+     * @param cluster the cluster id
+     * @param keys the keys that encrypt new snapshots, if encryption is enabled
+     * @param random generates the ids of files
+     * @param remover deletes replaced snapshots
+     * @throws IOException if the directory cannot be listed; problems with single snapshots are detected later
      */
     FileSnapshots(Disk disk, long cluster, Keyring keys, LongSupplier random, Remover remover) throws IOException {
         this.disk = disk;
@@ -141,13 +144,13 @@ final class FileSnapshots implements SnapshotStore {
         return writer;
     }
 
-    /** Gives a file that is durable its name; it is a snapshot from then on. */
+    /** Renames a durable file to its final name, which makes it a snapshot. */
     synchronized void publish(SnapshotWriter writer, Id id) throws IOException {
         checkOpen();
         SnapshotName name = writer.name();
         Stored original = writer.original();
         if (original != null && (original.unwanted || original.name.kind() != name.kind() || !id.equals(original.id))) {
-            discard(writer); // the original has changed while it was copied
+            discard(writer); // The original has changed while it was being copied.
             return;
         }
         disk.rename(name.unfinishedFile(), name.file());
@@ -172,7 +175,7 @@ final class FileSnapshots implements SnapshotStore {
         }
     }
 
-    /** Removes what a writer has written. */
+    /** Deletes the unfinished file of a writer. */
     synchronized void discard(SnapshotWriter writer) {
         if (writers.remove(writer)) {
             writer.closeFile();
@@ -218,7 +221,7 @@ final class FileSnapshots implements SnapshotStore {
         }
     }
 
-    // ---- trials ----
+    // ---- unverified snapshots ----
 
     @Override
     public synchronized @Nullable Id onTrial(int group) throws StorageException {
@@ -244,8 +247,8 @@ final class FileSnapshots implements SnapshotStore {
         if (stored == null) {
             throw new StorageException(
                     Code.MISSING_FILE,
-                    disk.describe("") + " does not hold the snapshot of slot " + id.slot()
-                            + " any more, or cannot read it now. The journal goes on: take another.",
+                    disk.describe("") + " no longer holds the snapshot of slot " + id.slot()
+                            + ", or cannot read it now. The journal is not affected: take another snapshot.",
                     null);
         }
         rename(stored, Kind.COUNTS);
@@ -263,7 +266,10 @@ final class FileSnapshots implements SnapshotStore {
         return true;
     }
 
-    /** Says durably what a snapshot is good for. Again if it was said before: that may have failed half-way. */
+    /**
+     * Durably records a snapshot's kind. The directory is synced even if the name is unchanged, because an earlier
+     * attempt may have failed halfway.
+     */
     private void rename(Stored stored, Kind kind) throws StorageException {
         SnapshotName next = stored.name.as(kind);
         try {
@@ -294,8 +300,9 @@ final class FileSnapshots implements SnapshotStore {
     }
 
     /**
-     * Before the next one is written, so that there are never more than two whole ones: the one that counts, with the journal behind it, does
-     * without the one on trial. What was dismissed leaves its name; by now a start has done without it.
+     * Frees space before the next snapshot is written, so that there are never more than two complete snapshots. The
+     * unverified snapshot is not needed if the promoted snapshot and the journal after it are available. Discarded
+     * snapshots are truncated so that only their names remain, because by now a start has succeeded without them.
      */
     private void makeRoom(int group, long slot) {
         if (newestFirst(group, Kind.COUNTS).stream().anyMatch(stored -> stored.proven && identify(stored) != null)) {
@@ -308,12 +315,18 @@ final class FileSnapshots implements SnapshotStore {
                 }
                 keys.files().remove(dismissed.name.unfinishedFile());
             } catch (IOException e) {
-                LOG.debug("{}: keeps its room", disk.describe(dismissed.name.file()), e);
+                LOG.debug(
+                        "{}: could not be truncated, and still occupies its space",
+                        disk.describe(dismissed.name.file()),
+                        e);
             }
         }
     }
 
-    /** A newer one stays: it came from a member, and the state machine is about to be set to it. */
+    /**
+     * Deletes the unverified snapshots up to a slot. A newer one is kept, because it came from another member and is
+     * about to be restored.
+     */
     private void removeTrials(int group, long upTo, @Nullable Stored but) {
         for (Stored stored : newestFirst(group, Kind.ON_TRIAL)) {
             boolean replaced = stored != but && stored.name.slot() <= upTo;
@@ -323,7 +336,7 @@ final class FileSnapshots implements SnapshotStore {
         }
     }
 
-    // ---- finding ----
+    // ---- lookup ----
 
     @Override
     public synchronized @Nullable Id latest(int group) throws StorageException {
@@ -362,7 +375,7 @@ final class FileSnapshots implements SnapshotStore {
         return null;
     }
 
-    /** Looks at the very chunk that could not be read, and at what is around. */
+    /** Retries reading the header, the trailer and the chunk that was unreadable. */
     private void readAgain(Stored stored) {
         String path = disk.describe(stored.name.file());
         try (DiskFile file = disk.open(stored.name.file(), false)) {
@@ -376,7 +389,7 @@ final class FileSnapshots implements SnapshotStore {
         } catch (StorageException e) {
             failed(stored, e, stored.unreadChunk);
         } catch (NoSuchFileException e) {
-            forget(stored); // somebody else has removed it
+            forget(stored); // The file was deleted externally.
         } catch (IOException e) {
             failed(stored, Failures.failedSnapshot(path, e), stored.unreadChunk);
         }
@@ -394,7 +407,7 @@ final class FileSnapshots implements SnapshotStore {
         return found;
     }
 
-    /** {@return which it is, or null if it is of no use, or cannot be read now} */
+    /** {@return the snapshot's id; null if the snapshot is unusable or currently unreadable} */
     private @Nullable Id identify(Stored stored) {
         if (stored.id == null && stored.problem == null && stored.unread == null) {
             String path = disk.describe(stored.name.file());
@@ -403,7 +416,7 @@ final class FileSnapshots implements SnapshotStore {
             } catch (StorageException e) {
                 failed(stored, e, AROUND);
             } catch (NoSuchFileException e) {
-                forget(stored); // somebody else has removed it
+                forget(stored); // The file was deleted externally.
             } catch (IOException e) {
                 failed(stored, Failures.failedSnapshot(path, e), AROUND);
             }
@@ -411,7 +424,9 @@ final class FileSnapshots implements SnapshotStore {
         return stored.problem == null && stored.unread == null ? stored.id : null;
     }
 
-    /** It could not be read, or is of no use: that a read failed does not say that what is on the disk is wrong. */
+    /**
+     * Marks a snapshot as unreadable or as unusable. A failed read does not prove that the data on the disk is wrong.
+     */
     synchronized void failed(Stored stored, StorageException why, long chunk) {
         if (closed) {
             return;
@@ -460,7 +475,7 @@ final class FileSnapshots implements SnapshotStore {
         try {
             reader = new SnapshotReader(this, stored, id, disk.open(stored.name.file(), false));
         } catch (NoSuchFileException e) {
-            forget(stored); // somebody else has removed it
+            forget(stored); // The file was deleted externally.
             return null;
         } catch (IOException e) {
             StorageException failure = Failures.failedSnapshot(path, e);
@@ -478,7 +493,7 @@ final class FileSnapshots implements SnapshotStore {
         return reader;
     }
 
-    /** {@return those that count and are of use, of all groups} */
+    /** {@return the usable promoted snapshots of all groups} */
     synchronized List<Id> whole() {
         List<Id> ids = new ArrayList<>();
         for (Stored stored : all) {
@@ -489,7 +504,7 @@ final class FileSnapshots implements SnapshotStore {
         return ids;
     }
 
-    /** All of it was read, and was what was written. */
+    /** Records that a snapshot was read completely and is intact. */
     synchronized void proven(Stored stored) {
         stored.proven = true;
     }
@@ -505,8 +520,9 @@ final class FileSnapshots implements SnapshotStore {
     // ---- removing ----
 
     /**
-     * Removes what is older than the newest one that counts and is proven to be whole. One that is newer than that stays, though it counts as
-     * damaged or cannot be read: what is in it is nowhere else here, and the next read may find it.
+     * Deletes the snapshots that are older than the newest promoted snapshot that is known to be intact. A newer
+     * snapshot is kept even if it appears corrupt or unreadable: its state exists nowhere else on this node, and the
+     * next read may succeed.
      */
     private void removeOld(int group) {
         Stored newest = null;
@@ -531,12 +547,15 @@ final class FileSnapshots implements SnapshotStore {
         removeOld(group);
     }
 
-    /** It counts as unfinished from now on. {@return whether it is out of the way} */
+    /**
+     * Gives a snapshot its temporary name again and schedules its deletion.
+     * @return whether the file no longer has the snapshot's name
+     */
     private boolean takeOut(SnapshotName name) {
         try {
             disk.rename(name.file(), name.unfinishedFile());
         } catch (IOException e) {
-            return delete(name); // or somebody else has removed it
+            return delete(name); // This also succeeds if the file was deleted externally.
         }
         remover.remove(List.of(name.unfinishedFile()));
         return true;
@@ -573,7 +592,7 @@ final class FileSnapshots implements SnapshotStore {
         }
     }
 
-    /** Ends all reading and writing; what was not committed goes. Before the directory is unlocked. */
+    /** Closes all readers and writers, and deletes uncommitted files. Called before the directory is unlocked. */
     synchronized void close() {
         closed = true;
         List.copyOf(writers).forEach(this::discard);

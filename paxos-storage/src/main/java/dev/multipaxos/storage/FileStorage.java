@@ -59,13 +59,13 @@ public final class FileStorage implements DurableStorage {
     private static final String LOCK = "LOCK";
 
     private final Disk disk;
-    private final @Nullable Executor background; // null if the storage starts its own threads
+    private final @Nullable Executor background; // Null if the storage starts its own threads.
     private final LongSupplier random;
     private final Options options;
     private final SpaceGauge gauge;
 
     private SlotIndex index = new SlotIndex();
-    // volatile, because another thread may try to open the storage while it is in use
+    // This is volatile because another thread may try to open the storage while it is in use.
     private volatile @Nullable Closeable lock;
     private final List<BackgroundThread> ownThreads = new ArrayList<>();
     private @Nullable StorageDirectory directory;
@@ -78,8 +78,8 @@ public final class FileStorage implements DurableStorage {
     private @Nullable Trimmer trimmer;
     private @Nullable Scrubber scrubber;
     private @Nullable DamageListener listener;
-    private @Nullable StorageException failure; // owned by the storage thread
-    private volatile boolean pastCache; // set by the replay, read by any thread
+    private @Nullable StorageException failure; // Owned by the storage thread.
+    private volatile boolean pastCache; // Set by the replay, and read by any thread.
 
     private FileStorage(Disk disk, @Nullable Executor background, LongSupplier random, Options options) {
         this.disk = disk;
@@ -102,30 +102,29 @@ public final class FileStorage implements DurableStorage {
 
     /**
      * Creates a storage that encrypts its journal and snapshots. Existing files are not rewritten; each file records
-     * whether it is encrypted, and with which key. {@code docs/guide/encryption.md} describes what stays unencrypted,
-     * and key rotation.
-     *
+     * whether it is encrypted, and with which key. {@code docs/guide/encryption.md} describes which data stays
+     * unencrypted, and how to rotate keys.
      * @param directory as in {@link #at(Path)}
      * @param keys the keys of the existing files, and the key for new files. If a key is missing or differs from the
-     *     one that a file was written with, {@link #open} fails without modifying anything
+     *     one that a file was written with, {@link #open} fails without modifying any file
      * @return the storage
      */
     public static FileStorage at(Path directory, StorageKeys keys) {
         return at(directory).withKeys(keys);
     }
 
-    /** {@return a storage with these keys, not opened} */
+    /** {@return an unopened storage with these keys} */
     FileStorage withKeys(StorageKeys keys) {
         return new FileStorage(disk, background, random, options.withKeys(Objects.requireNonNull(keys, "keys")));
     }
 
     /**
-     * Refuses files that are not encrypted. Without this setting a storage with keys also reads files in clear text,
-     * which lets a member begin to encrypt, but also lets somebody without the key supply a snapshot. Set it once
-     * {@link EncryptionStatus#isRotationFinished} is true. {@link #open} then fails, and changes nothing, if a segment
-     * or a snapshot is not encrypted, or if the keys name none for new files.
-     *
-     * @return a storage with this setting, not opened
+     * Makes the storage refuse files that are not encrypted. Without this setting, a storage with keys also reads
+     * unencrypted files. That lets an existing member turn on encryption, but also lets an attacker without the key
+     * supply a snapshot. Enable this setting once {@link EncryptionStatus#isRotationFinished} is true. {@link #open}
+     * then fails without modifying any file if a segment or a snapshot is not encrypted, or if no key is specified for
+     * new files.
+     * @return an unopened storage with this setting
      * @throws IllegalStateException if the storage was created without keys
      */
     public FileStorage withEncryptionRequired() {
@@ -140,7 +139,7 @@ public final class FileStorage implements DurableStorage {
      * @param random generates the ids of storages and segments
      * @return the storage
      */
-    @SuppressWarnings("exports") // the disk interface is exported only to the test kit
+    @SuppressWarnings("exports") // The disk interface is exported only to the test kit.
     public static FileStorage on(Disk disk, Executor background, LongSupplier random) {
         return new FileStorage(disk, background, random, Options.DEFAULT.withScrubbing(Scrubber.Schedule.NEVER));
     }
@@ -153,7 +152,7 @@ public final class FileStorage implements DurableStorage {
      * @return false if the directory is not a storage; the visitor is then not called
      * @throws IOException if the directory cannot be read
      */
-    @SuppressWarnings("exports") // the disk interface is exported only to the test kit
+    @SuppressWarnings("exports") // The disk interface is exported only to the test kit.
     public static boolean inspect(Disk disk, DirectoryVisitor visitor) throws IOException {
         return new Inspection(disk, Keyring.NONE, visitor).run();
     }
@@ -167,7 +166,7 @@ public final class FileStorage implements DurableStorage {
      * @return false if the directory is not a storage; the visitor is then not called
      * @throws IOException if the directory or the keys cannot be read
      */
-    @SuppressWarnings("exports") // the disk interface is exported only to the test kit
+    @SuppressWarnings("exports") // The disk interface is exported only to the test kit.
     public static boolean inspect(Disk disk, StorageKeys keys, DirectoryVisitor visitor) throws IOException {
         return new Inspection(disk, new Keyring(keys, disk.describe(""), Runnable::run), visitor).run();
     }
@@ -179,7 +178,7 @@ public final class FileStorage implements DurableStorage {
      * @return whether the directory is locked
      * @throws IOException if the lock cannot be checked
      */
-    @SuppressWarnings("exports") // the disk interface is exported only to the test kit
+    @SuppressWarnings("exports") // The disk interface is exported only to the test kit.
     public static boolean isInUse(Disk disk) throws IOException {
         return disk.isLocked(LOCK);
     }
@@ -276,7 +275,7 @@ public final class FileStorage implements DurableStorage {
         } catch (IOException e) {
             throw named(e, disk.describe(""));
         } finally {
-            if (!done) { // for any exception or error
+            if (!done) { // This covers every exception and error.
                 close();
             }
         }
@@ -320,7 +319,7 @@ public final class FileStorage implements DurableStorage {
             trimmer = new Trimmer(opened, index, opened(remover), made);
             scrubber = new Scrubber(disk, index, opened(snapshots), opened.owner(), listener);
             opened(scrubber).start(options.scrubbing());
-            recovered.begin(); // corruption of the replayed records must never look like a torn tail
+            recovered.begin(); // Corruption of the replayed records must never look like a torn tail.
             if (opened.manifest().durable() < end.mark()) {
                 opened.replaceManifest(opened.manifest().durableTo(end.mark()));
             }
@@ -328,7 +327,7 @@ public final class FileStorage implements DurableStorage {
             gauge.measure();
         } catch (IOException e) {
             StorageException why = named(e, disk.describe(""));
-            // after FOREIGN the storage has not failed, and may be opened again
+            // After FOREIGN the storage has not failed, and may be opened again.
             if (why.code() != StorageException.Code.FOREIGN) {
                 failure = why;
             }
@@ -468,7 +467,7 @@ public final class FileStorage implements DurableStorage {
 
     private void trim(List<GroupTrim> trims, int keeper, long keepBytes) throws StorageException {
         Journal open = working();
-        sync(); // the records that were appended again must be durable before the originals are deleted
+        sync(); // The rewritten records must be durable before the originals are deleted.
         trims.forEach(trim -> Trimmer.check(trim, keepBytes, open.durable()));
         try {
             Objects.requireNonNull(trimmer).trim(trims, keeper, keepBytes, open.durable());
@@ -482,7 +481,7 @@ public final class FileStorage implements DurableStorage {
         return opened(directory).manifest().trim(group).upTo();
     }
 
-    /** A simulated storage has no clock, and reloads its keys only when it begins a file or is told to. */
+    /** A simulated storage has no clock, so it reloads its keys only when it starts a new file, or on request. */
     private void pollKeys() {
         if (background == null) {
             keys.poll();
@@ -503,7 +502,7 @@ public final class FileStorage implements DurableStorage {
     public long rollJournal() throws StorageException {
         Journal open = working();
         try {
-            if (!gauge.space().isFull()) { // a full disk needs its reserve for the records that keep the node running
+            if (!gauge.space().isFull()) { // A full disk needs its reserve to keep the node running.
                 open.rollIfOutdated();
             }
         } catch (IOException | RuntimeException | Error e) {
@@ -583,7 +582,7 @@ public final class FileStorage implements DurableStorage {
             return open.read(group, slotFrom, slotTo, maxBytes, visitor);
         } catch (IOException e) {
             try {
-                open.close(); // an interrupt closes files: the next read opens them again
+                open.close(); // An interrupt closes the files. The next read opens them again.
             } catch (IOException again) {
                 e.addSuppressed(again);
             }
@@ -610,7 +609,7 @@ public final class FileStorage implements DurableStorage {
     public boolean scrubStep() {
         Scrubber open = scrubber;
         if (open == null || options.scrubbing().bytesPerSecond() > 0) {
-            throw new IllegalStateException(open == null ? "not replayed" : "a thread scrubs");
+            throw new IllegalStateException(open == null ? "not replayed" : "a background scrubber is running");
         }
         return open.step() > 0;
     }
@@ -629,12 +628,12 @@ public final class FileStorage implements DurableStorage {
         if (remover != null) {
             remover.close();
         }
-        ownThreads.forEach(this::closeQuietly); // this is quick, because they stop between two writes
+        ownThreads.forEach(this::closeQuietly); // This is quick, because the threads stop between two writes.
         ownThreads.clear();
         closeQuietly(reader == null ? null : reader::close);
         closeQuietly(journal == null ? null : journal::close);
         directory = null;
-        index = new SlotIndex(); // the next open rebuilds the index
+        index = new SlotIndex(); // The next open rebuilds the index.
         remover = null;
         snapshots = null;
         scrubber = null;
@@ -642,7 +641,7 @@ public final class FileStorage implements DurableStorage {
         reader = null;
         journal = null;
         trimmer = null;
-        closeQuietly(lock); // last, because another thread may open the storage afterwards
+        closeQuietly(lock); // Unlock last, because another thread may open the storage afterwards.
         lock = null;
     }
 
@@ -651,7 +650,7 @@ public final class FileStorage implements DurableStorage {
             try {
                 open.close();
             } catch (IOException e) {
-                LOG.warn("{}: could not be closed", disk.describe(""), e); // harmless, because close does not sync
+                LOG.warn("{}: could not be closed", disk.describe(""), e); // Harmless, because close does not sync.
             }
         }
     }

@@ -3,8 +3,8 @@ package dev.multipaxos.storage;
 import java.util.Arrays;
 
 /**
- * The part of {@link SlotIndex} for one group: the slot range in each block, and what must be obsolete before each
- * segment can be deleted. Block and segment numbers only increase. Guarded by the index.
+ * The part of {@link SlotIndex} for one group. It holds the slot range in each block, and the records that must be
+ * obsolete before each segment can be deleted. Block and segment numbers only increase. Guarded by the index.
  */
 final class GroupIndex {
 
@@ -18,8 +18,8 @@ final class GroupIndex {
     // One entry per segment that holds records of the group, in order.
     private int segments;
     private int[] segment = new int[4];
-    private long[] highestSlot = new long[4]; // 0 if it holds none
-    private long[] slotlessEnd = new long[4]; // journal position of the end of the last record without slots, or 0
+    private long[] highestSlot = new long[4]; // 0 if the segment holds no slot of the group.
+    private long[] slotlessEnd = new long[4]; // The journal position after the last record without slots, or 0.
 
     private int firstUncopied; // The content of earlier segments has been copied to later ones.
 

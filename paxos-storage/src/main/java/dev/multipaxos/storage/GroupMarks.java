@@ -14,7 +14,7 @@ final class GroupMarks {
     private long[] promisedRound = new long[8];
     private long[] slotFrom = new long[8];
     private long[] slotTo = new long[8];
-    private int[] table = new int[16]; // open addressing: index + 1, or 0; at most half full
+    private int[] table = new int[16]; // An open-addressing table of index + 1, or 0. It is at most half full.
 
     int count() {
         return count;

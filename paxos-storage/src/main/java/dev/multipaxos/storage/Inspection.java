@@ -23,7 +23,7 @@ final class Inspection {
     private final ContentCipher cipher;
     private final DirectoryVisitor visitor;
     private List<String> names = List.of();
-    private long mark; // the highest sync mark seen, a journal position
+    private long mark; // The highest sync mark seen, as a journal position.
 
     Inspection(Disk disk, Keyring keys, DirectoryVisitor visitor) {
         this.disk = disk;
@@ -84,7 +84,7 @@ final class Inspection {
                 visitor.manifest(manifest.bootCount(), manifest.durable(), List.copyOf(manifest.names()));
                 manifest.trims().forEach((group, point) -> visitor.trimmed(group, point.upTo()));
                 if (owner != null && manifest.storageId() != owner.storageId()) {
-                    visitor.damage(Manifest.FILE, 0, "it belongs to another storage than " + Owner.FILE);
+                    visitor.damage(Manifest.FILE, 0, "it belongs to a different storage than " + Owner.FILE);
                 }
             }
             return manifest;
@@ -102,7 +102,7 @@ final class Inspection {
         try {
             CopiedFile.Content content = file.read();
             if (!content.whole()) {
-                visitor.damage(name, 0, "one of its two copies is damaged; the next start puts that right");
+                visitor.damage(name, 0, "one of its two copies is damaged; the next start repairs it");
             }
             return content;
         } catch (StorageException e) {
@@ -154,7 +154,7 @@ final class Inspection {
                     visitor.damage(name, 0, StorageDirectory.OMITTED);
                 }
             } catch (IOException e) {
-                visitor.damage(name, 0, "nobody can tell whether it is a part of the journal: " + e.getMessage());
+                visitor.damage(name, 0, "cannot determine whether it is a part of the journal: " + e.getMessage());
             }
         }
     }
@@ -173,7 +173,7 @@ final class Inspection {
                 visitor.damage(name, 0, "both copies of the header are damaged");
                 return null;
             } else if (!header.belongsTo(owner, id)) {
-                visitor.damage(name, 0, "the file is not the one that was here: its header names another");
+                visitor.damage(name, 0, "the file was replaced: its header names a different segment");
                 return null;
             }
             int damagedCopy = SegmentHeader.damagedCopy(file);
@@ -210,7 +210,7 @@ final class Inspection {
                 visitor.end(segment.name, at, tail);
                 return;
             }
-            visitor.damage(segment.name, bad, "the record is not what was written, though it was durable");
+            visitor.damage(segment.name, bad, "the record differs from what was written, although it was durable");
             at = scan.nextBatchHeader(bad + 8, limit);
             if (at < 0) {
                 visitor.end(segment.name, limit, 0);
@@ -263,7 +263,7 @@ final class Inspection {
         scan.forEachPromise(visitor::promised);
         for (long at = scan.next(); at < end; at = scan.next()) {
             if (!scan.moveTo(at, end, crc)) {
-                visitor.damage(segment.name, at, "it changed between two looks at it: the directory is in use");
+                visitor.damage(segment.name, at, "the record changed between two reads: the directory is in use");
                 break;
             }
             crc = scan.crc();
@@ -282,7 +282,7 @@ final class Inspection {
         }
         Bytes body = scan.body(cipher);
         if (body == null) {
-            visitor.damage(name, at, "the record was changed by somebody who does not have the key");
+            visitor.damage(name, at, "the record was modified without the key");
         } else {
             visitor.record(name, at, scan.group(), scan.kind(), scan.slotFrom(), scan.slotTo(), body);
         }

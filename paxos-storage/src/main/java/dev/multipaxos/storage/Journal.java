@@ -6,27 +6,27 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 
 /**
- * Writes the journal. A batch is what lies between two syncs: one gathering write, one force. Segments are left only with
- * everything in them durable, so a segment that has a successor has no torn tail.
+ * Writes the journal. A batch consists of the records between two syncs, and costs one gathering write and one fsync.
+ * The journal moves to the next segment only when all records in the current one are durable, so a segment that has a
+ * successor has no torn tail.
  *
- * <p>Owned by the storage thread, which must not be interrupted: that would close the file under it.
+ * <p>Owned by the storage thread. That thread must not be interrupted, because an interrupt would close the file.
  */
 final class Journal {
 
     /**
-     * Where recovery found the end.
-     *
+     * The end of the journal, as found by recovery.
      * @param segment the last segment
-     * @param end the place in it where the next batch goes
+     * @param end the offset in that segment at which the next batch is written
      * @param crc the CRC of the last record
      * @param batch the number of the last batch
-     * @param marks what that batch said of its groups
-     * @param mark a journal position below which all was durable; it covers all records
-     * @param unmarked true if no mark in the journal itself covers the last records
+     * @param marks the group marks of that batch
+     * @param mark a journal position below which all data was durable; it covers all records
+     * @param unmarked true if no sync mark in the journal itself covers the last records
      */
     record End(Segment segment, int end, int crc, long batch, GroupMarks marks, long mark, boolean unmarked) {}
 
-    /** The room on the disk is looked at so often while a segment is filled, and when it is left. */
+    /** The number of times that free disk space is measured while a segment fills. It is also measured at rotation. */
     private static final int MEASURES_PER_SEGMENT = 16;
 
     private final StorageDirectory directory;
@@ -38,13 +38,13 @@ final class Journal {
 
     private Segment segment;
     private DiskFile file;
-    private int end; // of the durable records in the file
+    private int end; // The end offset of the durable records in the file.
     private int crc;
-    private long number; // of the last batch
+    private long number; // The number of the last batch.
     private boolean unmarked;
-    private boolean keysAsked; // since the segment was begun
+    private boolean keysAsked; // Whether the keys were reloaded since the segment was started.
     private volatile long durable;
-    private long measuredAt; // the durable position when the gauge was last looked at
+    private long measuredAt; // The durable position when free space was last measured.
 
     Journal(StorageDirectory directory, Spares spares, SpaceGauge gauge, SlotIndex index, End found)
             throws IOException {
@@ -57,7 +57,7 @@ final class Journal {
         this.segment = found.segment();
         if (!directory.keyring().mayWriteTo(segment.header)) {
             throw new IllegalStateException(
-                    segment.name + " has the key of another life, which must not be used again");
+                    segment.name + " has the key of an earlier run, which must not be used again");
         }
         this.file = directory.disk().forJournal(segment.name, directory.disk().open(segment.name, true));
         this.end = found.end();
@@ -82,14 +82,15 @@ final class Journal {
         if (batch.bytesWith(group, length(bodyBytes)) > room()) {
             sync();
             if (batch.bytesWith(group, length(bodyBytes)) > room()) {
-                int tag = directory.keyring().isUsed() ? ContentCipher.TAG_BYTES : 0; // the next may be encrypted
+                // The next segment may be encrypted.
+                int tag = directory.keyring().isUsed() ? ContentCipher.TAG_BYTES : 0;
                 rotate(batch.bytesWith(group, RecordLayout.length(bodyBytes + tag)));
             }
         }
         batch.add(group, kind, slotFrom, slotTo, round, node, head, body, (int) length(bodyBytes));
     }
 
-    /** {@return the bytes of a record in the segment in use} */
+    /** {@return the on-disk size of a record in the active segment} */
     private long length(long bodyBytes) {
         return RecordLayout.length(
                 segment.header.keys().own() == null ? bodyBytes : bodyBytes + ContentCipher.TAG_BYTES);
@@ -102,13 +103,16 @@ final class Journal {
         }
     }
 
-    /** Writes the first batch of this life, an empty one: it marks what was found, and says that this life has begun. */
+    /**
+     * Writes the first batch of this run. It is empty: it marks the recovered records as durable, and records the boot
+     * count.
+     */
     void begin() throws IOException {
         unmarked = true;
         mark();
     }
 
-    /** Writes an empty batch, whose header says that everything before it is durable. */
+    /** Writes an empty batch, whose header records that all earlier data is durable. */
     void mark() throws IOException {
         sync();
         if (unmarked) {
@@ -120,7 +124,7 @@ final class Journal {
         }
     }
 
-    /** {@return about how much can be appended before the reserve is needed} */
+    /** {@return approximately how many bytes can be appended before the reserve is needed} */
     long appendableBytes() {
         long further = spares.availableBytes();
         boolean inReserve = further == 0 && !directory.reserve().exists();
@@ -158,13 +162,13 @@ final class Journal {
         }
     }
 
-    /** Looks how much room there is. */
+    /** Measures the free disk space. */
     void measure() {
         measuredAt = durable;
         gauge.measure();
     }
 
-    /** Goes on in a new segment. The manifest names it before anything but its header is in it. */
+    /** Continues in a new segment. The manifest lists the segment before any record is written to it. */
     private void rotate(long bytesMin) throws IOException {
         Spares.Spare spare = spares.take(SegmentHeader.roundUp(SegmentHeader.BYTES + bytesMin));
         SegmentHeader header = new SegmentHeader(
@@ -181,7 +185,7 @@ final class Journal {
                 spare.usedBefore(),
                 SegmentKeys.of(directory.keyring().beginSegment()));
         DiskFile left = file;
-        file = spare.file(); // also if what follows fails and nothing is written any more: close finds it
+        file = spare.file(); // Assigned now, so that close() finds the file even if the following steps fail.
         try {
             header.write(file);
             directory.replaceManifest(directory.manifest().with(spare.segment(), durable));
@@ -192,7 +196,7 @@ final class Journal {
         segment = Segment.begin(header);
         end = SegmentHeader.BYTES;
         keysAsked = false;
-        unmarked = false; // the header is a mark
+        unmarked = false; // The segment header is a sync mark.
         index.add(segment);
         directory.keyring().files().add(segment);
         measure();
@@ -203,7 +207,7 @@ final class Journal {
         if (directory.keyring().isOutdated(segment.name)) {
             sync();
             rotate(batch.bytes());
-            begin(); // the segments before it may all be trimmed, and one batch must record the boot count
+            begin(); // All earlier segments may be trimmed, and one batch must record the boot count.
         }
     }
 

@@ -22,7 +22,7 @@ final class JournalReader {
     private final SlotIndex index;
     private final Chain chain;
     private final ContentCipher cipher;
-    private final Map<Segment, DiskFile> files = new LinkedHashMap<>(); // closed in the order of opening
+    private final Map<Segment, DiskFile> files = new LinkedHashMap<>(); // Closed in the order of opening.
 
     JournalReader(Disk disk, SlotIndex index, Owner owner, Keyring keys) {
         this.disk = disk;
@@ -65,7 +65,7 @@ final class JournalReader {
             if (selection.slotTo() >= slotTo) {
                 break;
             }
-            from = selection.slotTo() + 1; // the blocks span these slots but do not hold them
+            from = selection.slotTo() + 1; // The blocks span these slots but do not hold them.
         }
         return slotFrom - 1;
     }

@@ -18,7 +18,7 @@ import org.slf4j.LoggerFactory;
  * <p>A batch is written only after the fsync of the previous batch has returned, and its header records the synced
  * position (the mark). A bad record below the highest mark found anywhere was therefore durable once, and is
  * corruption. A bad record above all marks is a torn tail: it was never acknowledged, so it is truncated with its
- * entire batch. Recovery makes no assumptions about what a torn write looks like.
+ * entire batch. Recovery makes no assumptions about the content of a torn write.
  *
  * <p>Corruption is skipped and reported with its extent. The extent comes from the header of the corrupt batch or, if
  * that is lost, from the copy in the next batch's header. If both are lost, this node's promises are unknown and it
@@ -26,8 +26,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p>The last segment is read with direct I/O, because after a failed fsync the page cache may show data that is not on
  * disk. Data that no mark covers, at most one batch, is copied to a new segment before it is relied on. A corrupt last
- * segment is sealed immediately, because only sealed segments can be trimmed. So is a segment that has a key from an
- * earlier run ({@link Keyring}).
+ * segment is sealed immediately, because only sealed segments can be trimmed. A segment that has a key from an earlier
+ * run is sealed too ({@link Keyring}).
  */
 final class JournalRecovery {
     private static final Logger LOG = LoggerFactory.getLogger(JournalRecovery.class);
@@ -39,13 +39,13 @@ final class JournalRecovery {
     private final Chain chain;
     private final ContentCipher cipher;
 
-    private int crc; // of the last record
-    private long batch; // the number of the last batch
-    private final GroupMarks marks = new GroupMarks(); // of the last batch
-    private long mark; // the highest sync mark seen, a journal position
+    private int crc; // The CRC of the last record.
+    private long batch; // The number of the last batch.
+    private final GroupMarks marks = new GroupMarks(); // The group marks of the last batch.
+    private long mark; // The highest sync mark seen, as a journal position.
     private boolean pastCache = true;
-    private boolean damaged; // whether the segment being read is corrupt
-    private @Nullable SegmentHeader next; // of the segment after the one being read
+    private boolean damaged; // Whether the segment being read is corrupt.
+    private @Nullable SegmentHeader next; // The header of the segment after the one being read.
 
     JournalRecovery(StorageDirectory directory, SlotIndex index, RecordVisitor visitor) {
         this.disk = directory.disk();
@@ -100,7 +100,7 @@ final class JournalRecovery {
             segments.add(before);
         }
         if (before == null) {
-            throw Failures.damaged(disk.describe(Manifest.FILE), "it names no segment");
+            throw Failures.damaged(disk.describe(Manifest.FILE), "it lists no segment");
         }
         checkSize(before, sizeBefore, before.header.bytes());
         mark = Math.max(mark, before.header.logicalStart());
@@ -111,9 +111,8 @@ final class JournalRecovery {
         if (!header.belongsTo(directory.owner(), id)) {
             throw Failures.damaged(
                     path,
-                    "the file is not the one that was here: its header names segment "
-                            + Long.toHexString(header.segment()) + " of node " + header.node() + ", storage "
-                            + Long.toHexString(header.storageId()));
+                    "the file was replaced: its header names segment " + Long.toHexString(header.segment())
+                            + " of node " + header.node() + ", storage " + Long.toHexString(header.storageId()));
         }
     }
 
@@ -134,7 +133,7 @@ final class JournalRecovery {
                     && header.logicalStart() == before.position(header.previousEnd());
         }
         boolean first =
-                header.previousSegment() == 0 || header.previousEnd() == SegmentHeader.BYTES; // no record precedes it
+                header.previousSegment() == 0 || header.previousEnd() == SegmentHeader.BYTES; // No record precedes it.
         long start = directory.manifest().start();
         return header.logicalStart() == start && (start > 0 ? header.previousSegment() != 0 : first);
     }
@@ -174,8 +173,8 @@ final class JournalRecovery {
         if (direct == null) {
             pastCache = false;
             LOG.warn(
-                    "{}: the file system does not read past its cache. Should a write to this disk ever fail, restart the"
-                            + " machine, not only the process",
+                    "{}: the file system does not support direct I/O. If a write to this disk ever fails,"
+                            + " restart the machine, not only the process",
                     disk.describe(segment.name));
             return disk.open(segment.name, false);
         }
@@ -254,8 +253,7 @@ final class JournalRecovery {
         if (scan.bootCount() >= directory.manifest().bootCount()) {
             throw Failures.damaged(
                     disk.describe(Manifest.FILE),
-                    "it is an old copy: " + scan.path() + " was written when the storage was opened for the "
-                            + scan.bootCount() + "th time");
+                    "it is an old copy: " + scan.path() + " was written at boot count " + scan.bootCount());
         }
     }
 
@@ -295,7 +293,7 @@ final class JournalRecovery {
         damage.tell(visitor, marks);
         damaged = true;
         LOG.warn(
-                "{}: offset {}: what was durable from here to offset {} is damaged or cannot be read",
+                "{}: offset {}: the durable data from here to offset {} is damaged or cannot be read",
                 scan.path(),
                 from,
                 end);
@@ -324,11 +322,12 @@ final class JournalRecovery {
         scan.mustHaveRead(from); // A read error must not be mistaken for a torn write.
         if (segment.header.usedBefore()) {
             LOG.info(
-                    "{}: ends at {}; what is behind is of an earlier use, or a write that was not finished",
+                    "{}: ends at {}; the data after that is from an earlier use of the file, or from an"
+                            + " unfinished write",
                     scan.path(),
                     end);
         } else if (dataEnd > end) {
-            LOG.info("{}: cut {} bytes at {}: a write that was not finished", scan.path(), dataEnd - end, end);
+            LOG.info("{}: truncated {} bytes at {}: an unfinished write", scan.path(), dataEnd - end, end);
         } else if (!records
                 && !damaged
                 && directory.keyring().mayGoOnIn(segment.header)

@@ -10,8 +10,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds out whether a start has all keys that the files need, before it changes anything: a key that is missing or
- * wrong must not look like damage later, which a node repairs.
+ * Checks at startup, before any file is modified, that all keys that the files need are available. A missing or wrong
+ * key must not be mistaken for corruption later, because the node would then try to repair the file.
  */
 final class KeyCheck {
     private static final Logger LOG = LoggerFactory.getLogger(KeyCheck.class);
@@ -26,18 +26,17 @@ final class KeyCheck {
     }
 
     /**
-     * Looks at the headers of all files.
-     *
+     * Checks the headers of all files.
      * @param segments the files of the journal
-     * @param others what else is in the directory
-     * @param cluster stands for the cluster
-     * @throws StorageException if a key is missing or wrong, or if a file lacks encryption that is required
+     * @param others the other files in the directory
+     * @param cluster the cluster id
+     * @throws StorageException if a key is missing or wrong, or if encryption is required and a file is not encrypted
      */
     void run(Collection<String> segments, Collection<String> others, long cluster) throws IOException {
         for (String name : segments) {
             try (DiskFile file = disk.open(name, false)) {
                 SegmentHeader header = SegmentHeader.read(file, disk.describe(name));
-                if (header != null) { // else the start says what is wrong with it
+                if (header != null) { // Otherwise recovery reports the corrupt header.
                     checkEncrypted(!header.keys().hasClearText(), name);
                     for (Encryption how : header.keys().all()) {
                         check(how, name);
@@ -53,7 +52,7 @@ final class KeyCheck {
         }
         if (keys.isUsed() || !needed.isEmpty()) {
             LOG.info(
-                    "{}: new files are {}; those that are there need {}",
+                    "{}: new files are {}; existing files need {}",
                     disk.describe(""),
                     keys.newFiles(),
                     needed.isEmpty() ? "no key" : "the keys " + needed);

@@ -18,11 +18,14 @@ import javax.crypto.SecretKey;
 import javax.crypto.spec.SecretKeySpec;
 import org.jspecify.annotations.Nullable;
 
-/** Keys in a text file, as people write such files. No message repeats what stands in it, but for ids. */
+/**
+ * Reads keys from a text file, and tolerates the variations of a hand-edited file. Error messages never quote the
+ * file's content, except for key ids.
+ */
 final class KeyFile implements StorageKeys {
     private static final String PLAIN = "plain";
     private static final int BYTES_MAX = 1024 * 1024;
-    private static final String BLANK = "[\\s\\p{Z}]"; // also the spaces that only look like one
+    private static final String BLANK = "[\\s\\p{Z}]"; // This includes Unicode spaces.
     private static final String BYTE_ORDER_MARK = "\uFEFF";
     private static final String HOW =
             "a line has an id, then 32 random bytes in Base64, as `openssl rand -base64 32` prints them";
@@ -31,14 +34,14 @@ final class KeyFile implements StorageKeys {
 
     KeyFile(Path file) {
         this.file =
-                Objects.requireNonNull(file, "file").toAbsolutePath(); // so that a message says where it was looked for
+                // Messages then show where the file was expected.
+                Objects.requireNonNull(file, "file").toAbsolutePath();
     }
 
     /**
-     * What the file says.
-     *
-     * @param keys by id
-     * @param current the id in the last line; null if that says plain
+     * The content of the file.
+     * @param keys the keys, by id
+     * @param current the id in the last line; null if that line is {@code plain}
      */
     private record Content(
             Map<String, SecretKey> keys, @Nullable String current) {}
@@ -79,8 +82,8 @@ final class KeyFile implements StorageKeys {
             current = parts[0];
             SecretKey before = keys.putIfAbsent(current, key);
             if (before != null && !before.equals(key)) {
-                throw new IOException(file + ": line " + number + ": an earlier line has another key with the id '"
-                        + current + "'. Give the newer one an id of its own");
+                throw new IOException(file + ": line " + number + ": an earlier line has a different key with the id '"
+                        + current + "'. Give the newer key its own id");
             }
         }
         if (isEmpty) {
@@ -94,19 +97,19 @@ final class KeyFile implements StorageKeys {
         try (InputStream in = Files.newInputStream(file)) {
             bytes = in.readNBytes(BYTES_MAX + 1);
         } catch (NoSuchFileException e) {
-            throw new IOException(file + ", the file with the keys, is not there", e);
+            throw new IOException(file + ", the key file, does not exist", e);
         } catch (IOException e) {
-            throw new IOException(file + ", the file with the keys, cannot be read: " + e, e);
+            throw new IOException(file + ", the key file, cannot be read: " + e, e);
         }
         if (bytes.length > BYTES_MAX) {
-            throw new IOException(file + " is too large for a file of keys: " + HOW);
+            throw new IOException(file + " is too large for a key file: " + HOW);
         }
         try {
-            CharsetDecoder strict = StandardCharsets.UTF_8.newDecoder(); // others put a sign for what they cannot read
+            CharsetDecoder strict = StandardCharsets.UTF_8.newDecoder(); // Unlike new String(), this rejects bad input.
             // Files that were concatenated have a byte order mark at the start of each part.
             return strict.decode(ByteBuffer.wrap(bytes)).toString().replace(BYTE_ORDER_MARK, "");
         } catch (CharacterCodingException e) {
-            throw new IOException(file + " is not text in UTF-8: save it in this encoding", e);
+            throw new IOException(file + " is not UTF-8 text: save it in that encoding", e);
         }
     }
 
@@ -117,7 +120,7 @@ final class KeyFile implements StorageKeys {
                     : Base64.getDecoder().decode(text.replace('-', '+').replace('_', '/'));
             return bytes.length == Keyring.KEY_BYTES ? new SecretKeySpec(bytes, "AES") : null;
         } catch (IllegalArgumentException e) {
-            return null; // its message has a part of the text
+            return null; // The exception's message quotes a part of the key.
         }
     }
 

@@ -21,22 +21,23 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The keys of a storage, from one {@code open} to the next.
+ * The keys of a storage during one run.
  *
- * <p>Nothing is encrypted with a key that the application gives. Each file has a key of its own, which follows from
- * that one and from 32 random bytes in its header; and only the process that has begun a file encrypts with its key. So
- * it is enough that a place in one file is encrypted once in one life: no crash, and no copy of the directory that is
- * started, can bring a nonce back (docs/decisions/0042-each-file-has-a-key-of-its-own.md).
+ * <p>Data is never encrypted directly with a key that the application supplies. Each file has its own key, which is
+ * derived from the application's key and 32 random bytes in the file's header. Only the process that created a file
+ * encrypts with that file's key. It is therefore enough that each position in a file is encrypted once per run: neither
+ * a crash nor starting a copy of the directory can cause a nonce to be reused
+ * (docs/decisions/0042-each-file-has-a-key-of-its-own.md).
  *
  * <p>Thread-safe.
  */
 final class Keyring {
     private static final Logger LOG = LoggerFactory.getLogger(Keyring.class);
 
-    /** The size of a key: that of AES-256. */
+    /** The size of an AES-256 key. */
     static final int KEY_BYTES = 32;
 
-    /** Has no key. */
+    /** A keyring without keys. */
     static final Keyring NONE = new Keyring(null, "", Runnable::run);
 
     private static final byte FOR_CONTENT = 1;
@@ -51,22 +52,21 @@ final class Keyring {
     private final boolean required;
     private final String path;
     private final Executor background;
-    private final AtomicBoolean asking = new AtomicBoolean(); // in the background
-    private final Map<String, SecretKey> known = new ConcurrentHashMap<>(); // by id
+    private final AtomicBoolean asking = new AtomicBoolean(); // Whether a background reload is in progress.
+    private final Map<String, SecretKey> known = new ConcurrentHashMap<>(); // Keyed by id.
     private final FileKeys files;
     private final Object reloading = new Object();
     private volatile long askedNanos = System.nanoTime();
-    private volatile String problem = ""; // why the last reload failed
-    private volatile @Nullable String current; // the id of the key for new files; null if they are not encrypted
-    private volatile @Nullable Encryption segment; // of the segment that was begun last
+    private volatile String problem = ""; // Why the last reload failed.
+    private volatile @Nullable String current; // The id of the key for new files; null if they are not encrypted.
+    private volatile @Nullable Encryption segment; // The encryption parameters of the newest segment.
 
     /**
-     * Begins without a key.
-     *
-     * @param source has the keys; null: nothing is encrypted
+     * Creates a keyring that has not loaded any key yet.
+     * @param source supplies the keys; null disables encryption
      * @param required whether files without encryption are refused
      * @param path the directory, for messages
-     * @param background runs what may wait for the application's code for ever
+     * @param background runs the calls to the application's code, which may block indefinitely
      */
     Keyring(@Nullable StorageKeys source, boolean required, String path, Executor background) {
         this.source = source;
@@ -76,7 +76,7 @@ final class Keyring {
         this.background = background;
     }
 
-    /** Begins without a key, and accepts files without encryption. */
+    /** Creates a keyring that accepts files without encryption. */
     Keyring(@Nullable StorageKeys source, String path, Executor background) {
         this(source, false, path, background);
     }
@@ -91,7 +91,7 @@ final class Keyring {
         return source != null;
     }
 
-    /** Asks which key is for new files. Before anything else, so that nothing has changed if that cannot be told. */
+    /** Loads the key for new files. Called first at startup, so that no file has been modified if this fails. */
     void choose() throws StorageException {
         current = source == null ? null : ask(source);
     }
@@ -102,13 +102,15 @@ final class Keyring {
         try {
             id = keys.current();
         } catch (IOException | RuntimeException e) {
-            throw Failures.keysUnread(path, "it cannot be told which one is for new files", e);
+            throw Failures.keysUnread(path, "the key for new files cannot be determined", e);
         } finally {
             clearInterruptUnless(wasInterrupted);
         }
         if (id == null && required) {
             throw Failures.keysUnread(
-                    path, "they name no key for new files, which FileStorage.withEncryptionRequired() demands", null);
+                    path,
+                    "no key is specified for new files, but FileStorage.withEncryptionRequired()" + " requires one",
+                    null);
         } else if (id == null) {
             return null;
         }
@@ -123,21 +125,20 @@ final class Keyring {
         SecretKey before = known.get(id);
         SecretKey key = fetch(keys, id);
         if (key == null) {
-            throw Failures.keysUnread(path, "key '" + id + "' is to be used for new files, but is not there", null);
+            throw Failures.keysUnread(path, "key '" + id + "' is to be used for new files, but is not supplied", null);
         } else if (before != null && !proof(key, NO_SALT).equals(proof(before, NO_SALT))) {
             throw Failures.keysUnread(
                     path,
-                    "key '" + id
-                            + "' is another one than before, and the next start will miss that one. Put it back, and"
-                            + " give the newer one an id of its own",
+                    "key '" + id + "' has changed, and the next start will need the previous key. Put the previous key"
+                            + " back, and give the newer key its own id",
                     null);
         }
         return id;
     }
 
     /**
-     * Asks again, in the background: the journal must not wait for a service that does not answer, nor end because a
-     * file of keys is being edited. What is answered holds for files that are begun from then on.
+     * Reloads the keys in the background. The journal must not wait for an unresponsive key service, or fail because a
+     * key file is being edited. The result applies to the files that are created afterwards.
      */
     void askAgain() {
         if (source != null && asking.compareAndSet(false, true)) {
@@ -145,7 +146,7 @@ final class Keyring {
             background.execute(() -> {
                 try {
                     reload();
-                } catch (StorageException e) { // status() reports it, and the node logs that
+                } catch (StorageException e) { // status() reports the failure, and the node logs it.
                     LOG.debug("{}: new files are {}", path, newFiles(), e);
                 } finally {
                     asking.set(false);
@@ -154,7 +155,7 @@ final class Keyring {
         }
     }
 
-    /** Calls {@link #askAgain} if the last time was long enough ago. A file costs less to read than a service. */
+    /** Calls {@link #askAgain} if the poll interval has passed. A file is polled more often than a service. */
     void poll() {
         long interval = source instanceof KeyFile ? FILE_POLL_NANOS : SERVICE_POLL_NANOS;
         if (source != null && System.nanoTime() - askedNanos >= interval) {
@@ -163,10 +164,9 @@ final class Keyring {
     }
 
     /**
-     * Asks which key is for new files, and checks that a restart would get every key that the files need. It blocks
-     * for as long as the application's code does.
-     *
-     * @throws StorageException if the key for new files is not supplied. A missing old key only shows in {@link
+     * Reloads the key for new files, and checks that a restart would get every key that the files need. It blocks for
+     * as long as the application's code does.
+     * @throws StorageException if the key for new files is not supplied. A missing old key is only reported by {@link
      *     #status}, because its copy in memory can still finish the rotation
      */
     void reload() throws StorageException {
@@ -174,7 +174,7 @@ final class Keyring {
         if (keys == null) {
             return;
         }
-        synchronized (reloading) { // so that an older response never replaces a newer one
+        synchronized (reloading) { // An older response must never replace a newer one.
             try {
                 current = ask(keys);
             } catch (StorageException e) {
@@ -196,7 +196,7 @@ final class Keyring {
         }
     }
 
-    /** A key that was never supplied is that of a dismissed snapshot, which no start reads. */
+    /** Ignores a key that was never supplied. It belongs to a discarded snapshot, which is not read at startup. */
     private void checkSupplied(StorageKeys keys, String id) throws StorageException {
         SecretKey before = known.get(id);
         if (before == null || id.equals(current)) {
@@ -216,7 +216,7 @@ final class Keyring {
         return files;
     }
 
-    /** {@return whether some of a file is not under the current key; the name is as in {@link FileKeys}} */
+    /** {@return whether any part of a file is not under the current key} The file is named as in {@link FileKeys}. */
     boolean isOutdated(String file) {
         return files.usesOtherKey(file, current);
     }
@@ -229,13 +229,13 @@ final class Keyring {
         return files.status(current, hangs ? path + ": the source of its keys does not respond" : problem);
     }
 
-    /** {@return what becomes of new files, for messages} */
+    /** {@return how new files are encrypted, for messages} */
     String newFiles() {
         String id = current;
         return id == null ? "not encrypted" : "encrypted with key '" + id + "'";
     }
 
-    /** {@return how a new file is to be encrypted; null if it is not} */
+    /** {@return the encryption parameters for a new file; null if it is not to be encrypted} */
     @Nullable
     Encryption begin() {
         askAgain();
@@ -249,7 +249,7 @@ final class Keyring {
         return new Encryption(id, Bytes.wrap(salt), proof(key, salt));
     }
 
-    /** {@return the same for a segment, which is the one that is written from now on} */
+    /** {@return the encryption parameters for the new active segment; null if it is not to be encrypted} */
     @Nullable
     Encryption beginSegment() {
         Encryption begun = begin();
@@ -258,22 +258,24 @@ final class Keyring {
     }
 
     /**
-     * {@return whether this life may write records to a segment: nothing is encrypted there, or this life has begun it}
+     * {@return whether this run may write records to a segment} It may if the segment is not encrypted, or if this run
+     * created it.
      */
     boolean mayWriteTo(SegmentHeader header) {
         Encryption own = header.keys().own();
         return own == null || own.equals(segment);
     }
 
-    /** {@return whether a start may go on in a segment; not if new files are encrypted, and this one is not} */
+    /**
+     * {@return whether a start may continue in a segment} It may not if new files are encrypted and the segment is not.
+     */
     boolean mayGoOnIn(SegmentHeader header) {
         return mayWriteTo(header) && (current == null || header.keys().own() != null);
     }
 
     /**
-     * Finds out whether a file can be decrypted.
-     *
-     * @throws StorageException if the key is not there, or is another one
+     * Checks that a file can be decrypted.
+     * @throws StorageException if the key is missing or wrong
      */
     void check(Encryption how, String file) throws StorageException {
         if (key(how.keyId()) == null) {
@@ -295,21 +297,21 @@ final class Keyring {
         return key != null || source == null ? key : fetch(source, id);
     }
 
-    /** Asks for a key. It is the one that counts from now on, unless there was one. */
+    /** Fetches a key from the source, and caches it unless a key with this id is already cached. */
     private @Nullable SecretKey fetch(StorageKeys keys, String id) throws StorageException {
         SecretKey key;
         boolean wasInterrupted = Thread.currentThread().isInterrupted();
         try {
             key = keys.key(id);
         } catch (IOException | RuntimeException e) {
-            throw Failures.keysUnread(path, "key '" + id + "' cannot be got", e);
+            throw Failures.keysUnread(path, "key '" + id + "' cannot be fetched", e);
         } finally {
             clearInterruptUnless(wasInterrupted);
         }
         if (key == null) {
             return null;
         }
-        byte[] bytes = key.getEncoded(); // null if it does not leave the device that holds it
+        byte[] bytes = key.getEncoded(); // Null if the key cannot be exported from its device.
         if (bytes != null) {
             int length = bytes.length;
             Arrays.fill(bytes, (byte) 0);
@@ -324,14 +326,13 @@ final class Keyring {
 
     /**
      * {@return the key of a file}
-     *
-     * @throws StorageException if the key that it follows from is not there, or is another one
+     * @throws StorageException if the key that it is derived from is missing or wrong
      */
     SecretKey ofFile(Encryption how) throws StorageException {
         check(how, path);
         SecretKey key = known.get(how.keyId());
         if (key == null) {
-            throw new IllegalStateException("key '" + how.keyId() + "' was there");
+            throw new IllegalStateException("key '" + how.keyId() + "' was checked but is not cached");
         }
         return new SecretKeySpec(derived(key, how.salt().toArray(), FOR_CONTENT), "AES");
     }
@@ -356,7 +357,7 @@ final class Keyring {
             mac.update(purpose);
             return mac.doFinal();
         } catch (GeneralSecurityException e) {
-            throw new IllegalStateException("HmacSHA256, which every Java platform has, does not take this key", e);
+            throw new IllegalStateException("HmacSHA256, which every Java platform has, does not accept this key", e);
         }
     }
 }

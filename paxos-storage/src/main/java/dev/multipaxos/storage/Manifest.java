@@ -16,13 +16,12 @@ import java.util.TreeMap;
 /**
  * The list of the directory's contents, stored in {@code MANIFEST} and always replaced as a unit. Format 1 ends after
  * the segments.
- *
  * @param sequence incremented with each replacement
  * @param storageId the storage id
  * @param bootCount how many times the storage has been opened
- * @param durable a journal position below which everything was durable when the manifest was written
+ * @param durable a journal position below which all data was durable when the manifest was written
  * @param segments the ids of the segments, in order
- * @param start the journal position at which the first segment starts; everything before it is trimmed
+ * @param start the journal position at which the first segment starts; the journal before it is trimmed
  * @param trims the trim point of each group that has been trimmed
  */
 record Manifest(
@@ -61,7 +60,7 @@ record Manifest(
         return new Manifest(sequence + 1, storageId, bootCount, durableNow, more, start, trims);
     }
 
-    /** {@return this without its oldest segments} */
+    /** {@return a copy of this manifest without its oldest segments} */
     Manifest without(int oldest, long startNow, Map<Integer, TrimPoint> trimsNow, long durableNow) {
         List<Long> left = segments.subList(oldest, segments.size());
         return new Manifest(sequence + 1, storageId, bootCount, durableNow, left, startNow, new TreeMap<>(trimsNow));
@@ -101,7 +100,7 @@ record Manifest(
         try {
             return read(content.payload(), content.format());
         } catch (BufferUnderflowException e) {
-            throw Failures.damaged(content.path(), "it cannot be understood: it ends before it should");
+            throw Failures.damaged(content.path(), "it cannot be understood: it ends too early");
         }
     }
 
@@ -112,7 +111,7 @@ record Manifest(
         long durable = payload.getLong();
         int count = payload.getInt();
         if (count < 1) {
-            throw new BufferUnderflowException(); // there is always a segment to write to
+            throw new BufferUnderflowException(); // There is always a segment to write to.
         }
         List<Long> segments = new ArrayList<>();
         for (int i = 0; i < count; i++) {

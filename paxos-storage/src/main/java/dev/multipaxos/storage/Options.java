@@ -4,13 +4,13 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a storage was told.
- *
+ * The configuration of a storage.
  * @param segmentBytes the size of new segments
- * @param warnBytes with less room the disk is low; 0: what suits the volume ({@link SpaceGauge})
- * @param stopBytes with less room it is full; 0 as above
- * @param scrubbing when what is at rest is read again
- * @param keys what new files are encrypted with; null: nothing
+ * @param warnBytes the free space below which disk space is low; 0 for a default that suits the volume ({@link
+ *     SpaceGauge})
+ * @param stopBytes the free space below which the disk is full; 0 for a default that suits the volume
+ * @param scrubbing the schedule on which stored data is read to detect corruption
+ * @param keys the encryption keys; null disables encryption
  * @param encryptionRequired whether files without encryption are refused
  */
 record Options(

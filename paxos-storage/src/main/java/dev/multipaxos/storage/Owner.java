@@ -42,7 +42,7 @@ record Owner(
         return foundedAnew == null ? formattedWith : foundedAnew;
     }
 
-    /** {@return the lowest format that can hold this} */
+    /** {@return the lowest file format that can hold this identity} */
     int format() {
         if (required.length() > 0) {
             return FORMAT;
@@ -95,7 +95,7 @@ record Owner(
         try {
             return read(content.payload(), content.format());
         } catch (BufferUnderflowException e) {
-            throw Failures.damaged(content.path(), "it cannot be understood: it ends before it should");
+            throw Failures.damaged(content.path(), "it cannot be understood: it ends too early");
         }
     }
 
@@ -116,7 +116,7 @@ record Owner(
     private static Bytes get(ByteBuffer payload) {
         int length = payload.getInt();
         if (length < 0 || length > payload.remaining()) {
-            throw new BufferUnderflowException(); // checked before allocating
+            throw new BufferUnderflowException(); // The length is checked before allocating.
         }
         byte[] part = new byte[length];
         payload.get(part);

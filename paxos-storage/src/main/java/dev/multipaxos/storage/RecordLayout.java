@@ -54,7 +54,7 @@ final class RecordLayout {
 
     private RecordLayout() {}
 
-    /** Validates a record's fields before anything is written. */
+    /** Validates a record's fields before the record is written. */
     static void check(int group, int kind, long slotFrom, long slotTo, long bytes) {
         if (group <= 0
                 || kind < 1

@@ -11,12 +11,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Removes files that nobody needs any more, in the background. Their room is given back piece by piece before they are deleted: a
- * file system that is given tens of megabytes at once lets the forces of the journal wait meanwhile, for longer than anything else
- * does that happens on a disk. So it may take seconds for gigabytes, and nothing may wait for it.
+ * Deletes obsolete files in the background. Each file is truncated in steps before it is deleted. A file system that
+ * frees tens of megabytes at once delays the journal's fsyncs for longer than any other disk activity does. Deleting
+ * gigabytes may therefore take seconds, and no caller may wait for it.
  */
 final class Remover {
-    /** So much of a file at once, at most. */
+    /** The maximum number of bytes that one step truncates. */
     static final int STEP_BYTES = 4 * 1024 * 1024;
 
     private static final Logger LOG = LoggerFactory.getLogger(Remover.class);
@@ -26,7 +26,7 @@ final class Remover {
     private final Consumer<String> onGone;
     private volatile boolean closing;
 
-    /** Creates a remover that tells {@code onGone} the name of each file that it has deleted or handed over. */
+    /** Creates a remover that passes to {@code onGone} the name of each file that was deleted or recycled. */
     Remover(Disk disk, Executor background, Consumer<String> onGone) {
         this.onGone = onGone;
         this.disk = disk;
@@ -34,12 +34,12 @@ final class Remover {
     }
 
     /**
-     * Removes files. What a crash, or {@link #close}, leaves of them must be known for what it is by the next start: anything from
-     * the whole file to its first sixteenth, under this name.
+     * Deletes files. A crash or {@link #close} may leave any prefix of a file under its name, from the entire file to
+     * its first sixteenth. The next start must be able to recognize such remains as obsolete.
      */
     void remove(List<String> names) {
         background.execute(() -> {
-            boolean named = syncDirectory(); // under another name it is never seen cut down
+            boolean named = syncDirectory(); // A truncated file must never reappear under its old name.
             for (String name : names) {
                 remove(name, named);
             }
@@ -48,10 +48,9 @@ final class Remover {
     }
 
     /**
-     * Removes files that have had their names durably for long.
-     *
-     * @param names as above
-     * @param takenOver asked of each whether somebody has use for it and has taken it under another name
+     * Deletes files whose names are already durable.
+     * @param names the files, which the next start must recognize as obsolete even if they are truncated
+     * @param takenOver called for each file; returns true if it has renamed the file for reuse
      */
     void remove(List<String> names, Predicate<String> takenOver) {
         background.execute(() -> {
@@ -84,10 +83,10 @@ final class Remover {
             int step = SegmentHeader.roundUp(Math.max(1, Math.min(STEP_BYTES, file.size() / 16)));
             for (long size = file.size() - step; size > 0 && !closing; size -= step) {
                 file.truncate(size);
-                file.force(true); // else the pieces would go together again
+                file.force(true); // Otherwise the file system would merge the steps.
             }
         } catch (IOException e) {
-            LOG.debug("{}: is deleted at once", disk.describe(name), e);
+            LOG.debug("{}: could not be truncated in steps, and is deleted directly", disk.describe(name), e);
         }
     }
 
@@ -104,7 +103,7 @@ final class Remover {
         }
     }
 
-    /** Removes no more; the next start does. */
+    /** Stops deleting. The next start deletes the remaining files. */
     void close() {
         closing = true;
     }

@@ -12,13 +12,13 @@ import org.slf4j.LoggerFactory;
  * The file {@code RESERVE}, whose zeros hold disk space that no other program can take. On a full disk it is renamed to
  * become the next segment, and it is shortened whenever the replacement of a small file would not fit.
  *
- * <p>A whole reserve has the size of a segment plus {@link #SMALL_BYTES}. Writing that much would delay a start, so a
- * start creates a minimal one, and {@link Spares} makes it whole when the journal grows. Thread-safe.
+ * <p>A full-size reserve has the size of a segment plus {@link #SMALL_BYTES}. Writing that much would delay startup, so
+ * startup creates a minimal reserve, and {@link Spares} extends it to full size when the journal grows. Thread-safe.
  */
 final class Reserve {
     static final String FILE = "RESERVE";
 
-    /** What the small files need for a replacement, with room to spare. */
+    /** The space needed to replace the small metadata files, with a margin. */
     static final int SMALL_BYTES = 64 * 1024;
 
     /** A minimal reserve can become a segment of this size, unless segments are smaller. */
@@ -34,7 +34,7 @@ final class Reserve {
     private final Disk disk;
     private final int segmentBytes;
     private final int wholeBytes;
-    private volatile long size; // of the file, in whole pages; 0 if there is none
+    private volatile long size; // The file size, in whole pages; 0 if there is no file.
     private int skipsLeft; // guarded by this
 
     Reserve(Disk disk, int segmentBytes) {
@@ -43,7 +43,7 @@ final class Reserve {
         this.wholeBytes = segmentBytes + SMALL_BYTES;
     }
 
-    /** Takes over the file of an earlier process, unless it is too large or does not consist of whole pages. */
+    /** Adopts the file of an earlier process, unless it is too large or does not consist of whole pages. */
     synchronized void open() throws IOException {
         size = 0;
         if (!disk.list().contains(FILE)) {
@@ -59,12 +59,12 @@ final class Reserve {
         makeRoom(0);
     }
 
-    /** {@return whether it has its full size; does not block} */
+    /** {@return whether the reserve has its full size} Does not block. */
     boolean isWhole() {
         return size == wholeBytes;
     }
 
-    /** {@return whether anything is left of it; does not block} */
+    /** {@return whether any of the reserve is left} Does not block. */
     boolean exists() {
         return size > 0;
     }
@@ -92,15 +92,14 @@ final class Reserve {
                 }
             } catch (IOException e) {
                 skipsLeft = SKIPS_AFTER_FAILURE;
-                LOG.warn("{}: the reserve could not be made; the storage will retry", disk.describe(FILE), e);
+                LOG.warn("{}: the reserve could not be created; the storage will retry", disk.describe(FILE), e);
             }
         }
     }
 
     /**
-     * Makes it whole.
-     *
-     * @param cancelled asked between two writes whether to give up
+     * Extends the reserve to its full size.
+     * @param cancelled checked between two writes; returns true to abort
      */
     synchronized void make(BooleanSupplier cancelled) throws IOException {
         if (!isWhole()) {
@@ -108,7 +107,9 @@ final class Reserve {
         }
     }
 
-    /** Writes a new file and renames it. A crash while the old file grows could leave other bytes than zeros in it. */
+    /**
+     * Writes a new file and renames it, because a crash while extending the old file could leave non-zero bytes in it.
+     */
     private void replace(long bytes, BooleanSupplier cancelled) throws IOException {
         String temporary = FILE + CopiedFile.TEMPORARY;
         if (disk.list().contains(temporary)) {
@@ -134,10 +135,9 @@ final class Reserve {
     }
 
     /**
-     * Turns the reserve into a segment, and releases the space for the manifest that will name that segment.
-     *
+     * Turns the reserve into a segment, and releases the space for the manifest that will list that segment.
      * @param name the name of the segment
-     * @param bytesMin how large that must be
+     * @param bytesMin the minimum size of the segment
      * @return the segment's file, all zeros and perhaps smaller than other segments; null if the reserve is too small
      */
     synchronized @Nullable DiskFile become(String name, int bytesMin) throws IOException {
@@ -187,7 +187,10 @@ final class Reserve {
         }
     }
 
-    /** Releases space for a file. It takes the lock only on a full disk, because {@link #make} holds it for long. */
+    /**
+     * Releases space for a file. It takes the lock only on a full disk, because {@link #make} holds the lock for a long
+     * time.
+     */
     private void makeRoom(long bytes) throws IOException {
         if (exists() && usableBytes() < Math.max(SMALL_BYTES, bytes + PAGE_BYTES)) {
             synchronized (this) {

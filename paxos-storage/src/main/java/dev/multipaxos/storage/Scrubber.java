@@ -20,8 +20,8 @@ import org.slf4j.LoggerFactory;
  * unnoticed until the data is needed, possibly after the other replicas are lost. Corruption that is found early is
  * repaired from the other replicas.
  *
- * <p>The scrubber never reads the active segment and modifies nothing. A file that is deleted concurrently does not
- * count as corrupt.
+ * <p>The scrubber never reads the active segment and does not modify any file. A file that is deleted concurrently does
+ * not count as corrupt.
  *
  * <p><b>Threads.</b> {@link #step} is called by one thread at a time: by {@code paxos-storage-scrub} after {@link
  * #start}, or otherwise by a simulation. Any thread may call {@link #close}, which waits for the current step but not
@@ -56,7 +56,7 @@ final class Scrubber implements Closeable {
     private final FileSnapshots snapshots;
     private final Chain chain;
     private final @Nullable DamageListener listener;
-    private final Deque<ScrubTask> round = new ArrayDeque<>(); // the remaining tasks of the current round
+    private final Deque<ScrubTask> round = new ArrayDeque<>(); // The remaining tasks of the current round.
     private @Nullable BackgroundThread thread;
     private boolean closing; // guarded by this
 
@@ -78,7 +78,7 @@ final class Scrubber implements Closeable {
         started.execute(() -> run(schedule, this::pause));
     }
 
-    /** Scrubs until stopped. It starts with a pause, because recovery has just read everything. */
+    /** Scrubs until stopped. It starts with a pause, because recovery has just read all data. */
     void run(Schedule schedule, Pace pace) {
         long interval = schedule.interval().toNanos();
         boolean goOn = pace.pause(interval);
@@ -133,9 +133,9 @@ final class Scrubber implements Closeable {
         try {
             return task.step();
         } catch (NoSuchFileException e) {
-            return 0; // it was trimmed, or replaced
+            return 0; // The file was trimmed or replaced.
         } catch (IOException e) {
-            LOG.info("{}: a file was left out by the scrubber", disk.describe(""), e);
+            LOG.info("{}: the scrubber skipped a file", disk.describe(""), e);
             return 0;
         }
     }

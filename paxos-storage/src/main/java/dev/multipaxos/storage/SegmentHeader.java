@@ -53,7 +53,7 @@ record SegmentHeader(
     private static final long MAGIC = 0x314D47455358504DL; // "MPXSEGM1" in the file
     private static final int CRC_AT = 80;
     private static final int KEYS_AT = 84;
-    private static final int PAGE_CRC_AT = COPY_BYTES - 4; // only in encrypted segments
+    private static final int PAGE_CRC_AT = COPY_BYTES - 4; // Only encrypted segments have this CRC.
 
     /** {@return the size rounded up to whole pages} */
     static int roundUp(long bytes) {
@@ -78,7 +78,7 @@ record SegmentHeader(
                 SegmentKeys.NONE);
     }
 
-    /** {@return both pages} */
+    /** {@return the two pages of the header} */
     ByteBuffer encode() {
         ByteBuffer pages = ByteBuffer.allocate(BYTES).order(ByteOrder.LITTLE_ENDIAN);
         boolean isPlain = keys.equals(SegmentKeys.NONE);
@@ -140,7 +140,7 @@ record SegmentHeader(
         try {
             return decode(pages, at, minimumReader);
         } catch (BufferUnderflowException e) {
-            throw Failures.damaged(path, "its header cannot be understood: it ends before it should");
+            throw Failures.damaged(path, "its header cannot be understood: it ends too early");
         }
     }
 

@@ -6,45 +6,46 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How the records of a segment are encrypted. Mostly they are all alike; but a start that copies the end of the segment
- * before ({@link TailCopy}) copies it as it is, and goes on behind it with a key of its own.
- *
- * @param copiedUpTo where those end in the file that were copied; 0 if none were
- * @param copied how they are encrypted; null if not
- * @param own how the others are; null if not
+ * The encryption parameters of a segment's records. Usually all records have the same parameters. But when recovery
+ * copies the tail of the previous segment ({@link TailCopy}), the copied records keep their encryption, and the records
+ * after them get a new key.
+ * @param copiedUpTo the file offset at which the copied records end; 0 if none were copied
+ * @param copied the parameters of the copied records; null if they are not encrypted
+ * @param own the parameters of the other records; null if they are not encrypted
  */
 record SegmentKeys(
         int copiedUpTo,
         @Nullable Encryption copied,
         @Nullable Encryption own) {
 
-    /** Nothing is encrypted. */
+    /** The value for an unencrypted segment. */
     static final SegmentKeys NONE = new SegmentKeys(0, null, null);
 
-    /** {@return how a segment is encrypted in which nothing was copied} */
+    /** {@return the parameters of a segment without copied records} */
     static SegmentKeys of(@Nullable Encryption own) {
         return own == null ? NONE : new SegmentKeys(0, null, own);
     }
 
-    /** {@return how a segment is encrypted that begins with a copy of what lies between two places of another one} */
+    /** {@return the parameters of a segment that begins with a copy of an offset range of another segment} */
     static SegmentKeys behind(SegmentKeys other, long from, long to, @Nullable Encryption own) {
-        Encryption copied = to > from ? other.at(from) : null; // a mark covers what that one has copied: all is alike
+        // The range has one key, because a sync mark covers the records that the other segment has copied.
+        Encryption copied = to > from ? other.at(from) : null;
         boolean alike = to == from || (copied == null && own == null);
         return alike ? of(own) : new SegmentKeys((int) (SegmentHeader.BYTES + to - from), copied, own);
     }
 
-    /** {@return how the record at a place in the file is encrypted; null if it is not} */
+    /** {@return the parameters of the record at a file offset; null if it is not encrypted} */
     @Nullable
     Encryption at(long place) {
         return place < copiedUpTo ? copied : own;
     }
 
-    /** {@return whether some of its records are not encrypted} */
+    /** {@return whether some records of the segment are not encrypted} */
     boolean hasClearText() {
         return own == null || (copiedUpTo > 0 && copied == null);
     }
 
-    /** {@return what of it is encrypted} */
+    /** {@return the parameters of the encrypted parts of the segment} */
     List<Encryption> all() {
         List<Encryption> all = new ArrayList<>();
         if (copied != null) {

@@ -153,8 +153,7 @@ final class SegmentScan {
 
     /**
      * Moves to a batch header.
-     *
-     * @return whether there is a valid one at the offset
+     * @return whether there is a valid batch header at the offset
      */
     boolean moveToHeader(long place, long limit) throws IOException {
         return moveTo(place, limit, 0) && isBatchHeader();
@@ -283,7 +282,8 @@ final class SegmentScan {
         long previousGroups = bytes.getInt(index + RecordLayout.PREVIOUS_GROUPS);
         long batchBytes = bytes.getLong(index + RecordLayout.BATCH_BYTES);
         long before =
-                bytes.getLong(index + RecordLayout.BATCH) - segment.header.firstBatch(); // batches in this segment
+                // The number of earlier batches in this segment.
+                bytes.getLong(index + RecordLayout.BATCH) - segment.header.firstBatch();
         long mark = bytes.getLong(index + RecordLayout.SYNCED_UP_TO);
         long markMin = segment.header.usedBefore() ? segment.header.logicalStart() : 0;
         return bytes.getShort(index + RecordLayout.FLAGS) == RecordLayout.OWN
@@ -299,7 +299,7 @@ final class SegmentScan {
                 && mark <= segment.position(place);
     }
 
-    /** {@return whether nothing was written at an offset, which must be a multiple of 8} */
+    /** {@return whether the data at an offset is still zero} The offset must be a multiple of 8. */
     boolean isZero(long place) throws IOException {
         return window.holds(place, 8) && window.buffer().getLong(window.index(place)) == 0;
     }

@@ -67,14 +67,14 @@ final class SegmentScrub implements ScrubTask {
 
     private long header(DiskFile opened) throws IOException {
         boolean same = segment.header.equals(SegmentHeader.read(opened, disk.describe(segment.name)));
-        return same ? SegmentHeader.BYTES : damaged(0, "the header is not what was written");
+        return same ? SegmentHeader.BYTES : damaged(0, "the header differs from what was written");
     }
 
     private long records(SegmentScan open) throws IOException {
         long start = place;
         while (place < next.previousEnd() && place - start < Scrubber.STEP_BYTES) {
             if (!open.moveTo(place, next.previousEnd(), crc) || (open.isBatchHeader() && open.previousCrc() != crc)) {
-                return damaged(place, "the record is not what was written");
+                return damaged(place, "the record differs from what was written");
             }
             crc = open.crc();
             place = open.next();

@@ -18,12 +18,12 @@ final class SlotIndex {
     static final int BLOCK_BYTES = 64 * 1024;
 
     private final List<Segment> segments = new ArrayList<>();
-    private int segmentsGone; // the number of the first segment
+    private int segmentsGone; // The number of the first segment.
     private final Map<Integer, GroupIndex> groups = new HashMap<>();
 
     // One entry per block.
     private int blocks;
-    private int blocksGone; // the number of the first block
+    private int blocksGone; // The number of the first block.
     private int[] segment = new int[64];
     private int[] start = new int[64];
     private int[] end = new int[64];

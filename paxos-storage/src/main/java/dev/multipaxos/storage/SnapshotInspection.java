@@ -23,7 +23,7 @@ final class SnapshotInspection {
         SnapshotLayout layout = new SnapshotLayout(cluster, name, Keyring.NONE, null);
         try (DiskFile file = disk.open(name.file(), false)) {
             if (name.kind() == SnapshotName.Kind.DISMISSED
-                    || name.kind() == SnapshotName.Kind.FAILED) { // it may be empty by now
+                    || name.kind() == SnapshotName.Kind.FAILED) { // The file may have been truncated.
                 visitor.other(name.file(), file.size());
                 return;
             }
@@ -48,7 +48,7 @@ final class SnapshotInspection {
         for (long number = 0; number * SnapshotLayout.CHUNK_BYTES < bytes; number++) {
             int length = (int) Math.min(SnapshotLayout.CHUNK_BYTES, bytes - number * SnapshotLayout.CHUNK_BYTES);
             if (!layout.fetch(file, number, length, chunk, disk.describe(name))) {
-                visitor.damage(name, layout.place(number), "the chunk is not what was written");
+                visitor.damage(name, layout.place(number), "the chunk differs from what was written");
             }
         }
     }

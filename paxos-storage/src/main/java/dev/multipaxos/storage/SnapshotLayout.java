@@ -12,19 +12,21 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where everything is in the file of a snapshot: a header, the content in chunks of {@link #CHUNK_BYTES} (the last one has what
- * is left), each followed by its CRC, then a trailer.
+ * The layout of a snapshot file: a header, the content in chunks of {@link #CHUNK_BYTES}, and a trailer. The last chunk
+ * may be shorter. Each chunk is followed by its CRC.
  *
- * <p>The CRC of a chunk and of the trailer begins with the cluster, the file's name and the number of the chunk: it fits only where
- * it was written. That of the header does not, so that a foreign file can be told from a damaged one.
+ * <p>The CRCs of the chunks and the trailer are seeded with the cluster id, the file's name and the chunk number, so
+ * they are valid only where they were written. The header's CRC is not seeded, so that a file from another cluster can
+ * be distinguished from a corrupt file.
  *
- * <p>If the content is encrypted, the header is a page that says how, and the chunks and the checksum of the content are longer by
- * what encryption adds. The CRCs are those of what is in the file, so they can be checked without the key.
+ * <p>If the content is encrypted, the header is a full page that holds the encryption parameters, and each chunk and
+ * the content's checksum are followed by an authentication tag. The CRCs cover the stored bytes, so they can be checked
+ * without the key.
  *
- * <p>Not for several threads.
+ * <p>Not thread-safe.
  */
 final class SnapshotLayout {
-    /** The highest that is known: the content is encrypted. What is not is written in format 1. */
+    /** The highest supported format, used for encrypted snapshots. Unencrypted snapshots use format 1. */
     static final int FORMAT = 2;
 
     static final int CHUNK_BYTES = 64 * 1024;
@@ -38,8 +40,8 @@ final class SnapshotLayout {
     private static final long END_MAGIC = 0x444E455350414E53L; // "SNAPSEND" in the file
     private static final int HEADER_CRC_AT = HEADER_BYTES - CRC_BYTES;
     private static final int PAGE_CRC_AT = ENCRYPTED_HEADER_BYTES - CRC_BYTES;
-    private static final int CHECKSUM_AT = 16; // in the trailer
-    private static final long TRAILER = -1; // in place of the number of a chunk
+    private static final int CHECKSUM_AT = 16; // The offset in the trailer.
+    private static final long TRAILER = -1; // Used instead of a chunk number.
 
     private final long cluster;
     private final SnapshotName name;
@@ -47,15 +49,14 @@ final class SnapshotLayout {
     private final boolean encryptionRequired;
     private final CRC32C crc = new CRC32C();
     private final ByteBuffer seed = buffer(36);
-    private @Nullable Encryption encryption; // of a file that is there, once its header was read
+    private @Nullable Encryption encryption; // For an existing file, this is set when its header is read.
 
     /**
-     * Describes a file.
-     *
-     * @param cluster stands for the cluster
-     * @param name the file
-     * @param keys have the key if it is encrypted
-     * @param encryption how it is to be encrypted if it is written; null: not
+     * Creates the layout of a file.
+     * @param cluster the cluster id
+     * @param name the file's name
+     * @param keys supplies the key if the file is encrypted
+     * @param encryption the parameters with which to write the file; null for no encryption
      */
     SnapshotLayout(long cluster, SnapshotName name, Keyring keys, @Nullable Encryption encryption) {
         this.cluster = cluster;
@@ -70,7 +71,7 @@ final class SnapshotLayout {
         return ByteBuffer.allocate(bytes).order(ByteOrder.LITTLE_ENDIAN);
     }
 
-    /** {@return room for the largest chunk, with all that is added to it} */
+    /** {@return a buffer for the largest chunk, including its authentication tag and CRC} */
     static ByteBuffer chunkBuffer() {
         return buffer(CHUNK_BYTES + ContentCipher.TAG_BYTES + CRC_BYTES);
     }
@@ -87,20 +88,23 @@ final class SnapshotLayout {
         return TRAILER_BYTES + tagBytes();
     }
 
-    /** {@return where the trailer is behind so much content} */
+    /** {@return the file offset of the trailer, for content of the given size} */
     long trailerPlace(long contentBytes) {
         long chunks = (contentBytes + CHUNK_BYTES - 1) / CHUNK_BYTES;
         return headerBytes() + contentBytes + chunks * (tagBytes() + CRC_BYTES);
     }
 
-    /** {@return where a chunk is in the file} */
+    /** {@return the file offset of a chunk} */
     long place(long chunk) {
         return headerBytes() + chunk * (CHUNK_BYTES + tagBytes() + CRC_BYTES);
     }
 
     // ---- chunks ----
 
-    /** Makes a chunk what it is in the file. Its content ends at the buffer's position; then it is ready to be written. */
+    /**
+     * Prepares a chunk for writing: encrypts it if necessary, and appends its CRC. The content ends at the buffer's
+     * position.
+     */
     void finish(long number, ByteBuffer chunk) throws StorageException {
         int length = chunk.position();
         Encryption how = encryption;
@@ -111,14 +115,14 @@ final class SnapshotLayout {
         chunk.putInt(length, crc(number, chunk, length)).position(0).limit(length + CRC_BYTES);
     }
 
-    /** Reads a chunk with so much content as it is in the file. {@return whether it is what was written} */
+    /** Reads the stored form of a chunk with the given content length, and returns whether it is intact. */
     boolean fetch(DiskFile file, long number, int length, ByteBuffer chunk, String path) throws StorageException {
         int stored = length + tagBytes();
         chunk.clear().limit(stored + CRC_BYTES);
         return fill(file, chunk, place(number), path) && chunk.getInt(stored) == crc(number, chunk, stored);
     }
 
-    /** Makes a chunk that was fetched what was written. {@return false if somebody without the key has changed it} */
+    /** Decrypts a fetched chunk in place, if it is encrypted. Returns false if it fails authentication. */
     boolean decrypt(long number, int length, ByteBuffer chunk) throws StorageException {
         Encryption how = encryption;
         return how == null
@@ -134,7 +138,7 @@ final class SnapshotLayout {
         return seed.putLong(24, chunk).clear();
     }
 
-    /** {@return the CRC of a chunk, from the first byte of the buffer} */
+    /** {@return the CRC of a chunk that starts at the first byte of the buffer} */
     private int crc(long chunk, ByteBuffer content, int length) {
         crc.reset();
         crc.update(seed(chunk));
@@ -142,7 +146,7 @@ final class SnapshotLayout {
         return (int) crc.getValue();
     }
 
-    // ---- what is around them ----
+    // ---- header and trailer ----
 
     ByteBuffer header() {
         ByteBuffer header = buffer(headerBytes());
@@ -166,7 +170,7 @@ final class SnapshotLayout {
     ByteBuffer trailer(long contentBytes, int checksum) throws StorageException {
         ByteBuffer trailer = buffer(trailerBytes());
         trailer.putLong(END_MAGIC).putLong(contentBytes).putInt(checksum);
-        if (encryption != null) { // it says something about the content
+        if (encryption != null) { // The checksum reveals information about the content.
             cipher.encrypt(encryption, TRAILER, trailer.slice(0, CHECKSUM_AT), trailer, CHECKSUM_AT, 4);
         }
         int crcAt = trailerBytes() - CRC_BYTES;
@@ -174,12 +178,12 @@ final class SnapshotLayout {
     }
 
     /**
-     * Reads what is around the content.
-     *
+     * Reads the header and the trailer.
      * @param file the file
-     * @param path for messages
-     * @return whose it is
-     * @throws StorageException if it is damaged, not whole, of an unknown version or of another cluster, or its key is not there
+     * @param path the file's path, for messages
+     * @return the snapshot's id
+     * @throws StorageException if the file is corrupt, incomplete, of an unknown version or from another cluster, or if
+     *     its key is missing
      */
     SnapshotStore.Id read(DiskFile file, String path) throws StorageException {
         ByteBuffer trailer = readAround(file, path);
@@ -198,18 +202,21 @@ final class SnapshotLayout {
         return new SnapshotStore.Id(name.group(), name.slot(), contentBytes, checksum.getInt(0));
     }
 
-    /** Reads the same without a key. {@return how much content there is} */
+    /** Reads the header and the trailer without a key, and returns the size of the content. */
     long readWithoutKey(DiskFile file, String path) throws StorageException {
         return readAround(file, path).getLong(8);
     }
 
-    /** {@return how the file is encrypted that was read; null if it is not} */
+    /** {@return the encryption parameters from the header that was read; null if the file is not encrypted} */
     @Nullable
     Encryption encryption() {
         return encryption;
     }
 
-    /** {@return the layout that the header of a snapshot describes; null if it cannot be read, which others find out} */
+    /**
+     * {@return the layout that a snapshot's header describes; null if the header cannot be read} A later read reports
+     * that error.
+     */
     static @Nullable SnapshotLayout ofHeader(Disk disk, SnapshotName name, long cluster) {
         SnapshotLayout layout = new SnapshotLayout(cluster, name, Keyring.NONE, null);
         try (DiskFile file = disk.open(name.file(), false)) {
@@ -230,7 +237,7 @@ final class SnapshotLayout {
         if (!fill(file, header, 0, path)
                 || header.getLong(0) != MAGIC
                 || header.getInt(HEADER_CRC_AT) != headerCrc(header, HEADER_CRC_AT)) {
-            throw Failures.damagedSnapshot(path, 0, "the header is not what was written", null);
+            throw Failures.damagedSnapshot(path, 0, "the header differs from what was written", null);
         }
         int minimumReader = header.getShort(10) & 0xFFFF;
         if (minimumReader > FORMAT) {
@@ -240,11 +247,11 @@ final class SnapshotLayout {
             throw Failures.foreignSnapshot(path, header.getLong(16), cluster);
         }
         encryption = minimumReader == FORMAT_PLAIN ? null : readEncryption(file, path);
-        if (encryption == null && encryptionRequired) { // it was replaced after the start had checked it
+        if (encryption == null && encryptionRequired) { // The file was replaced after the check at startup.
             throw Failures.forgedSnapshot(path, 0);
         }
         if (!header.equals(header().limit(HEADER_BYTES))) {
-            throw Failures.damagedSnapshot(path, 0, "it is not the file that had this name", null);
+            throw Failures.damagedSnapshot(path, 0, "the file was replaced: its header does not match its name", null);
         }
     }
 
@@ -255,11 +262,11 @@ final class SnapshotLayout {
             try {
                 how = Encryption.read(page.position(HEADER_BYTES).limit(PAGE_CRC_AT));
             } catch (BufferUnderflowException e) {
-                throw Failures.damagedSnapshot(path, HEADER_BYTES, "the header ends before it should", e);
+                throw Failures.damagedSnapshot(path, HEADER_BYTES, "the header ends too early", e);
             }
         }
         if (how == null) {
-            throw Failures.damagedSnapshot(path, HEADER_BYTES, "the header is not what was written", null);
+            throw Failures.damagedSnapshot(path, HEADER_BYTES, "the header differs from what was written", null);
         }
         return how;
     }
@@ -279,12 +286,15 @@ final class SnapshotLayout {
                 || trailer.getLong(0) != END_MAGIC
                 || trailer.getInt(crcAt) != crc(TRAILER, trailer, crcAt)
                 || trailerPlace(trailer.getLong(8)) != place) {
-            throw Failures.damagedSnapshot(path, Math.max(place, 0), "the end is not what was written", null);
+            throw Failures.damagedSnapshot(path, Math.max(place, 0), "the trailer differs from what was written", null);
         }
         return trailer;
     }
 
-    /** Reads a whole buffer. {@return false if the file ends before; the buffer is cleared} */
+    /**
+     * Fills a buffer from the file, and then resets the buffer's position and limit.
+     * @return false if the file ends too early
+     */
     static boolean fill(DiskFile file, ByteBuffer target, long place, String path) throws StorageException {
         int wanted = target.remaining();
         try {

@@ -21,7 +21,7 @@ record SnapshotName(int group, long slot, long id, Kind kind) {
     enum Kind {
         /** The snapshot replaces the journal up to its slot. */
         COUNTS(""),
-        /** The snapshot is unverified. It counts once a state machine has been restored from it. */
+        /** The snapshot is unverified. It is promoted once a state machine has been restored from it. */
         ON_TRIAL(".trial"),
         /** A state machine left part of the snapshot unread. */
         DISMISSED(".dismissed"),
@@ -53,7 +53,7 @@ record SnapshotName(int group, long slot, long id, Kind kind) {
                     kind(parts.group(4)));
             return parsed.file().equals(name) ? parsed : null;
         } catch (NumberFormatException e) {
-            return null; // more digits than a group or a slot can have
+            return null; // The number is too large for a group or a slot.
         }
     }
 

@@ -20,8 +20,8 @@ final class SnapshotReader implements SnapshotStore.Reader {
     private final DiskFile file;
     private final SnapshotLayout layout;
     private final ByteBuffer chunk = SnapshotLayout.chunkBuffer();
-    private long inMemory = NONE; // the number of the buffered chunk
-    private long inOrder; // the number of consecutive chunks read, starting with the first
+    private long inMemory = NONE; // The number of the buffered chunk.
+    private long inOrder; // The number of consecutive chunks read, starting with the first.
 
     SnapshotReader(FileSnapshots store, FileSnapshots.Stored stored, SnapshotStore.Id id, DiskFile file) {
         this.store = store;
@@ -63,7 +63,8 @@ final class SnapshotReader implements SnapshotStore.Reader {
         int length = (int) Math.min(SnapshotLayout.CHUNK_BYTES, id.bytes() - number * SnapshotLayout.CHUNK_BYTES);
         try {
             if (!layout.fetch(file, number, length, chunk, path())) {
-                throw Failures.damagedSnapshot(path(), layout.place(number), "the chunk is not what was written", null);
+                throw Failures.damagedSnapshot(
+                        path(), layout.place(number), "the chunk differs from what was written", null);
             } else if (!layout.decrypt(number, length, chunk)) {
                 throw Failures.forgedSnapshot(path(), layout.place(number));
             }
@@ -76,11 +77,11 @@ final class SnapshotReader implements SnapshotStore.Reader {
         tellIfProven();
     }
 
-    /** Verifies the metadata around the content again. */
+    /** Verifies the header and the trailer again. */
     void check() throws StorageException {
         try {
             if (!layout.read(file, path()).equals(id)) {
-                throw Failures.damagedSnapshot(path(), 0, "it is not the snapshot that was here", null);
+                throw Failures.damagedSnapshot(path(), 0, "the file was replaced by a different snapshot", null);
             }
         } catch (StorageException e) {
             store.failed(stored, e, FileSnapshots.AROUND);

@@ -36,7 +36,7 @@ final class SnapshotScrub implements ScrubTask {
             position += bytes;
             return bytes;
         } catch (StorageException e) {
-            // Otherwise the store was closed.
+            // An IO_FAILED without an IOException as its cause means that the store was closed.
             boolean unread = e.code() == Code.IO_FAILED && e.getCause() instanceof IOException;
             if (e.code() != Code.DAMAGED && !unread) {
                 throw e;

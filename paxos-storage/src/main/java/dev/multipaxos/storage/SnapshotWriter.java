@@ -12,13 +12,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Writes a snapshot chunk by chunk: however large it is, one chunk of it is in memory. It is forced in portions, so that the disk
- * is never given gigabytes at once while the journal waits for a force of its own.
+ * Writes a snapshot chunk by chunk, so that only one chunk is in memory regardless of the snapshot's size. The file is
+ * synced periodically, so that the disk never has to flush gigabytes while the journal waits for its own fsync.
  */
 final class SnapshotWriter implements SnapshotStore.Writer {
     private static final Logger LOG = LoggerFactory.getLogger(SnapshotWriter.class);
 
-    /** After how much it is forced: 4 MiB, some ten milliseconds of a disk. */
+    /** The number of bytes between two fsyncs: 4 MiB, which a disk writes in roughly ten milliseconds. */
     static final int FORCE_BYTES = 4 * 1024 * 1024;
 
     private final FileSnapshots store;
@@ -29,10 +29,10 @@ final class SnapshotWriter implements SnapshotStore.Writer {
     private final CRC32C checksum = new CRC32C();
     private final ByteBuffer chunk = SnapshotLayout.chunkBuffer();
 
-    private long position; // in the content
-    private long chunks; // written
-    private long forced; // a place in the file
-    private boolean over; // committed, failed or closed
+    private long position; // The offset in the content.
+    private long chunks; // The number of chunks written.
+    private long forced; // The file is synced up to this offset.
+    private boolean over; // Whether the writer has committed, failed or been closed.
 
     SnapshotWriter(FileSnapshots store, SnapshotName name, FileSnapshots.@Nullable Stored original, DiskFile file) {
         this.store = store;
@@ -46,7 +46,7 @@ final class SnapshotWriter implements SnapshotStore.Writer {
         return name;
     }
 
-    /** {@return the snapshot of which this writes a copy; null if it writes a new one} */
+    /** {@return the snapshot that this writer copies; null if it writes a new snapshot} */
     FileSnapshots.@Nullable Stored original() {
         return original;
     }
@@ -117,7 +117,9 @@ final class SnapshotWriter implements SnapshotStore.Writer {
         return id;
     }
 
-    /** From here it is over, unless the caller says that it is not. */
+    /**
+     * Marks the writer as finished, so that any exception leaves it unusable. The caller resets the flag on success.
+     */
     private void take() throws StorageException {
         if (over) {
             throw new IllegalStateException("the snapshot was committed, has failed or was closed");

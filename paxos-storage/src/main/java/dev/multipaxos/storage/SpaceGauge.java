@@ -39,11 +39,11 @@ final class SpaceGauge {
     private final Disk disk;
     private final boolean told;
 
-    private long warnBytes; // guarded by this, as are the fields below
+    private long warnBytes; // This field and the following ones are guarded by this.
     private long stopBytes;
     private int segmentBytes;
-    private boolean stuck; // the next segment could not be created
-    private boolean blind; // the file system does not report free space
+    private boolean stuck; // Whether the next segment could not be created.
+    private boolean blind; // Whether the file system has failed to report the free space.
     private volatile DiskSpace space = DiskSpace.PLENTY;
 
     /**
@@ -93,7 +93,7 @@ final class SpaceGauge {
         try {
             return disk.volumeBytes();
         } catch (IOException e) {
-            LOG.warn("{}: how large the volume is cannot be found out; it is taken for a large one", path(), e);
+            LOG.warn("{}: the size of the volume cannot be determined; assuming that it is large", path(), e);
             return Long.MAX_VALUE;
         }
     }
@@ -127,7 +127,7 @@ final class SpaceGauge {
             usable = disk.usableBytes();
         } catch (IOException e) {
             if (!blind) {
-                LOG.warn("{}: how much room there is cannot be found out", path(), e);
+                LOG.warn("{}: the free space cannot be determined", path(), e);
             }
             blind = true;
         }
@@ -158,11 +158,10 @@ final class SpaceGauge {
         }
         if (stuck && usable >= stopBytes) {
             return "the next segment or the reserve, " + segmentBytes
-                    + " bytes each, could not be made; see FileStorage.withSegmentBytes";
+                    + " bytes each, could not be created; see FileStorage.withSegmentBytes";
         }
-        return "below " + stopBytes + " values are refused, from " + wellAgainBytes()
-                + " on they are taken again, below " + warnBytes
-                + " there is a warning; see FileStorage.withSpaceWatermarks";
+        return "values are refused below " + stopBytes + " free bytes and accepted again from " + wellAgainBytes()
+                + ", and the warning threshold is " + warnBytes + "; see FileStorage.withSpaceWatermarks";
     }
 
     private String path() {

@@ -16,17 +16,20 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Has the next segment ready before it is needed: a file of its full size, so that a force need not write where a file ends. Either
- * one that was trimmed, or, if there is none, a new one full of zeros. That happens in the background; the storage thread takes it.
- * And makes the {@link Reserve}. When one of them cannot be made, the disk counts as full, long before the segment in use is.
+ * Preallocates the next segment at its full size, so that an fsync need not update the file size. A spare segment is a
+ * recycled file that was trimmed or, if there is none, a new file filled with zeros. Spares are prepared in the
+ * background, and the storage thread takes them. This class also extends the {@link Reserve} to full size. If a spare
+ * or the reserve cannot be created, the disk is reported as full, long before the active segment fills up.
  */
 final class Spares {
     private static final Logger LOG = LoggerFactory.getLogger(Spares.class);
 
-    /** So often a retry is refused while the room has not grown. */
+    /** The maximum number of retries that are skipped while free space has not increased. */
     private static final int RETRIES_REFUSED_MAX = 16;
 
-    /** So many are kept at most: what a trim mostly finds, two, and the one that was ready before. */
+    /**
+     * The maximum number of spares: the two segments that a trim usually frees, plus the spare that was already ready.
+     */
     private static final int READY_MAX = 3;
 
     private final Disk disk;
@@ -38,12 +41,12 @@ final class Spares {
     private final SpaceGauge gauge;
     private final Remover remover;
 
-    // guarded by this
-    private boolean asked; // and not begun yet
+    // The following fields are guarded by this.
+    private boolean asked; // Whether a preallocation was scheduled and has not started yet.
     private boolean making;
-    private boolean failed; // and not tried since: no reason to fill the disk again and again
-    private long usableThen; // when that failed
-    private int retriesRefused; // since
+    private boolean failed; // Whether the last attempt failed. This avoids filling the disk repeatedly.
+    private long usableThen; // The free space at the last attempt.
+    private int retriesRefused; // The number of retries skipped since the last attempt.
     private final Deque<Spare> ready = new ArrayDeque<>();
     private volatile boolean closing;
 
@@ -67,11 +70,10 @@ final class Spares {
 
     /**
      * A file that may become a segment.
-     *
      * @param segment the id that the segment will have
-     * @param bytes its size, durably
-     * @param usedBefore whether it was a segment; else it is nothing but zeros, durably
-     * @param file the file, open
+     * @param bytes the file's size, which is durable
+     * @param usedBefore whether the file is a recycled segment; otherwise it is durably filled with zeros
+     * @param file the open file
      */
     record Spare(long segment, int bytes, boolean usedBefore, DiskFile file) {
         String name() {
@@ -79,7 +81,7 @@ final class Spares {
         }
     }
 
-    /** Has the next one made, and the reserve, if they are not there yet. */
+    /** Schedules the creation of the next segment and of the reserve, unless they already exist. */
     void prepare() {
         synchronized (this) {
             if (asked || making || failed || closing || isPrepared()) {
@@ -91,7 +93,10 @@ final class Spares {
         background.execute(() -> make(segment));
     }
 
-    /** {@return whether a journal of this length can end in more than a start could copy into a minimal reserve} */
+    /**
+     * {@return whether the reserve must be extended, because the tail of a journal of this length may be too large for
+     * recovery to copy into a minimal reserve}
+     */
     boolean needsWholeReserve(long journalBytes) {
         return journalBytes > Reserve.MINIMAL_SEGMENT_BYTES / 2 && !reserve.isWhole();
     }
@@ -107,8 +112,8 @@ final class Spares {
     }
 
     /**
-     * Tries again what has failed, if there is more room than there was then; and now and then even if there is not, since not
-     * every limit shows in what the file system says. Called about once a second.
+     * Retries a failed preallocation if free space has increased. It also retries periodically if it has not, because
+     * the file system's reported free space does not reflect every limit. Called about once a second.
      */
     void retry() {
         giveBack();
@@ -124,7 +129,7 @@ final class Spares {
         }
         prepare();
         if (isPrepared()) {
-            made(true); // one was taken over meanwhile
+            made(true); // A trimmed segment was recycled in the meantime.
         }
     }
 
@@ -132,7 +137,7 @@ final class Spares {
         boolean wanted;
         synchronized (this) {
             if (!asked) {
-                return; // the storage thread was faster
+                return; // The storage thread has already needed a segment, and cancelled the request.
             }
             asked = false;
             wanted = ready.isEmpty();
@@ -150,8 +155,8 @@ final class Spares {
                 spare = create(segment, bytes);
             }
         } catch (IOException e) {
-            // Taken up by the storage thread, which tries again and fails for good if it must.
-            LOG.warn("{}: the next segment could not be made in advance", disk.describe(Segment.name(segment)), e);
+            // The storage thread retries when it needs the segment, and fails permanently if it must.
+            LOG.warn("{}: the next segment could not be preallocated", disk.describe(Segment.name(segment)), e);
         } finally {
             boolean another;
             synchronized (this) {
@@ -184,18 +189,21 @@ final class Spares {
     private void makeReserve() {
         boolean done = reserve.isWhole();
         try {
-            if (!done && hasRoom(bytes + Reserve.SMALL_BYTES)) { // else the small files would lack it meanwhile
+            if (!done && hasRoom(bytes + Reserve.SMALL_BYTES)) { // The small files need space in the meantime.
                 reserve.make(() -> closing);
                 done = true;
             }
         } catch (IOException e) {
-            LOG.warn("{}: the reserve could not be made", disk.describe(Reserve.FILE), e);
+            LOG.warn("{}: the reserve could not be created", disk.describe(Reserve.FILE), e);
         } finally {
             made(done);
         }
     }
 
-    /** Tells the gauge first: whoever hears that there is no spare must find the disk full. */
+    /**
+     * Records the result of an attempt. The gauge is updated first, so that a thread that finds no spare also sees that
+     * the disk is full.
+     */
     private void made(boolean done) {
         gauge.segmentMade(done);
         synchronized (this) {
@@ -205,7 +213,9 @@ final class Spares {
         }
     }
 
-    /** Takes a file of at least so many bytes: the one that is ready or being made, else it makes one now. */
+    /**
+     * Returns a file of at least the given size: a spare that is ready or being prepared, or else a newly created file.
+     */
     Spare take(int bytesMin) throws IOException {
         Spare spare;
         synchronized (this) {
@@ -215,7 +225,7 @@ final class Spares {
                     wait();
                 } catch (InterruptedException e) {
                     Thread.currentThread().interrupt();
-                    throw new InterruptedIOException("the storage thread was interrupted, which it must never be");
+                    throw new InterruptedIOException("the storage thread was interrupted, which is not allowed");
                 }
             }
             spare = ready.peek();
@@ -249,10 +259,10 @@ final class Spares {
         } else if (full != null) {
             throw full;
         }
-        return create(segment, size); // to the last byte, or fails and says why
+        return create(segment, size); // This uses the last free bytes, or fails with the cause.
     }
 
-    /** Whether a file of this size leaves room for the small ones; as far as the file system tells. */
+    /** Returns whether a file of this size leaves space for the small files, according to the file system. */
     private boolean hasRoom(int size) {
         gauge.measure();
         return gauge.space().usableBytes() - Reserve.SMALL_BYTES >= size;
@@ -278,12 +288,11 @@ final class Spares {
     }
 
     /**
-     * Takes over the file of a segment that was trimmed, unless there are enough, or the disk could do with the room. What is in it
-     * cannot be taken for records of another segment ({@link Chain}). All forces of it must have succeeded, in this process: after one
-     * that failed, what is written to the same place again may not reach the disk.
-     *
-     * @param trimmed its name; the manifest does not name it any more, durably
-     * @return false if it is still there, to be deleted
+     * Recycles the file of a trimmed segment, unless there are enough spares or disk space is low. Its old content
+     * cannot be mistaken for records of another segment ({@link Chain}). All fsyncs of the file must have succeeded, in
+     * this process: after a failed fsync, new writes to the same offsets may not reach the disk.
+     * @param trimmed the file's name, which the durable manifest no longer lists
+     * @return false if the file still exists under that name and must be deleted
      */
     boolean takeOver(String trimmed) {
         long segment = StorageDirectory.nonZero(random);
@@ -296,7 +305,7 @@ final class Spares {
             }
             disk.rename(trimmed, TailCopy.unfinished(finished));
             name = TailCopy.unfinished(finished);
-            disk.syncDirectory(); // before anything is written: under its old name that must be what it was
+            disk.syncDirectory(); // Sync before writing: the file must not reappear modified under its old name.
             file = disk.open(name, true);
             Writes.all(file, SegmentHeader.waiting(owner, segment, bytes).encode(), 0);
             file.force(false);
@@ -306,10 +315,7 @@ final class Spares {
             keep(new Spare(segment, bytes, true, file));
             return true;
         } catch (IOException e) {
-            LOG.warn(
-                    "{}: this trimmed segment could not be made ready for the next use, and is deleted",
-                    disk.describe(trimmed),
-                    e);
+            LOG.warn("{}: this trimmed segment could not be recycled, and is deleted", disk.describe(trimmed), e);
             if (file != null) {
                 close(file);
             }
@@ -330,7 +336,7 @@ final class Spares {
         return gauge.space().level() == DiskSpace.Level.PLENTY;
     }
 
-    /** On a disk that is nearly full one must do. */
+    /** Deletes all spares but one if disk space is low. */
     private void giveBack() {
         List<Spare> surplus = new ArrayList<>();
         synchronized (this) {
@@ -350,7 +356,7 @@ final class Spares {
         }
     }
 
-    /** Stops making; what is ready is removed. Called by {@link FileStorage#close}. */
+    /** Stops preallocating, and deletes the spares. Called by {@link FileStorage#close}. */
     void close() {
         List<Spare> unused;
         synchronized (this) {

@@ -18,18 +18,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The files of a directory that say whose it is and what else must be in it.
+ * Manages the metadata files of a directory: the identity, which names its owner, and the manifest, which lists its
+ * segments.
  *
- * <p><b>Formatting</b> writes the first segment, then the manifest, then the identity, each durable before the next begins.
- * The identity is the last: while it is not there nothing was ever promised, and formatting starts again. A directory
- * without an identity but with a trace of use is not a new one: it has lost it.
+ * <p><b>Formatting</b> writes the first segment, then the manifest, then the identity. Each is durable before the next
+ * is written. As long as the identity does not exist, the node has made no promise, so formatting can start again. A
+ * directory that has no identity but shows signs of use is not new: it has lost its identity.
  *
- * <p><b>Opening</b> looks first and changes nothing until it has found everything in order.
+ * <p><b>Opening</b> validates the directory before it modifies any file.
  */
 final class StorageDirectory {
-    /** What is wrong with a segment of which {@link #isOmitted} is true. */
-    static final String OMITTED = "it holds records but " + Manifest.FILE + " does not name it, so " + Manifest.FILE
-            + " is an old copy or this file is not from here";
+    /** The error text for a segment for which {@link #isOmitted} is true. */
+    static final String OMITTED = "it holds records but " + Manifest.FILE + " does not list it, so " + Manifest.FILE
+            + " is an old copy or this file is from another directory";
 
     private static final Logger LOG = LoggerFactory.getLogger(StorageDirectory.class);
 
@@ -39,7 +40,7 @@ final class StorageDirectory {
     private final Reserve reserve;
     private final Keyring keyring;
     private @Nullable Owner owner;
-    private volatile @Nullable Manifest manifest; // replaced by the storage thread
+    private volatile @Nullable Manifest manifest; // Replaced by the storage thread.
 
     StorageDirectory(Disk disk, LongSupplier random, int segmentBytes, Keyring keyring) {
         this.disk = disk;
@@ -76,17 +77,17 @@ final class StorageDirectory {
         return value;
     }
 
-    /** {@return the id of a segment to be made} */
+    /** {@return the id for a new segment} */
     long newSegment() {
         return nonZero(random);
     }
 
-    /** {@return the size of a segment to be made, unless it must be larger} */
+    /** {@return the size of a new segment, unless its content needs more} */
     int segmentBytes() {
         return segmentBytes;
     }
 
-    /** Opens the locked directory. {@return true if it was formatted} */
+    /** Opens the locked directory, and returns true if this call formatted it. */
     boolean open(int node, Bytes foundingRecord) throws IOException {
         keyring.choose();
         boolean formatted = !disk.list().contains(Owner.FILE);
@@ -99,11 +100,12 @@ final class StorageDirectory {
         Owner found = Owner.decode(identity);
         checkOwner(found, node, foundingRecord);
         if (!names.contains(Manifest.FILE)) {
-            throw Failures.missing(disk.describe(Manifest.FILE), "it names the segments of the journal");
+            throw Failures.missing(disk.describe(Manifest.FILE), "it lists the segments of the journal");
         }
         Manifest listed = readManifest();
         if (listed.storageId() != found.storageId()) {
-            throw Failures.damaged(disk.describe(Manifest.FILE), "it belongs to another storage than " + Owner.FILE);
+            throw Failures.damaged(
+                    disk.describe(Manifest.FILE), "it belongs to a different storage than " + Owner.FILE);
         }
         boolean trimUnfinished = checkSegments(names, listed, found);
         List<String> journal = listed.names().stream()
@@ -129,7 +131,7 @@ final class StorageDirectory {
         return formatted;
     }
 
-    /** {@return whose the directory is, read without opening it; null if it was not formatted} */
+    /** {@return the identity of a directory, without opening the storage; null if the directory is not formatted} */
     static @Nullable Owner owner(Disk disk) throws IOException {
         if (!disk.list().contains(Owner.FILE)) {
             return null;
@@ -138,17 +140,17 @@ final class StorageDirectory {
         return Owner.decode(identity);
     }
 
-    /** Makes another founding record durable. */
+    /** Durably replaces the founding record. */
     void foundAnew(Bytes foundingRecord) throws IOException {
         Owner before = owner();
         Owner next =
                 new Owner(before.node(), before.storageId(), before.formattedWith(), foundingRecord, before.required());
         write(next);
         owner = next;
-        LOG.info("{}: founded anew, as cluster {}", path(), Long.toHexString(Owner.cluster(foundingRecord)));
+        LOG.info("{}: bootstrapped again, as cluster {}", path(), Long.toHexString(Owner.cluster(foundingRecord)));
     }
 
-    /** Makes durable what whoever opens the directory must be able to read. */
+    /** Durably records the requirements that a process must meet to open the directory. */
     void require(Bytes few) throws IOException {
         Owner before = owner();
         Owner next = new Owner(before.node(), before.storageId(), before.formattedWith(), before.foundedAnew(), few);
@@ -160,25 +162,27 @@ final class StorageDirectory {
         identityFile(disk, next.format()).write(next.encode(), reserve);
     }
 
-    /** Makes a new manifest durable, on a full disk, too. */
+    /** Durably replaces the manifest, even on a full disk. */
     void replaceManifest(Manifest next) throws IOException {
         manifestFile().write(next.encode(), reserve);
         manifest = next;
     }
 
-    /** Without an identity only what formatting leaves behind may be there. */
+    /** Checks that a directory without an identity holds only the remains of an interrupted formatting. */
     private void checkUnused(List<String> names) throws IOException {
         String path = disk.describe(Owner.FILE);
         for (String name : names) {
             if (Segment.isName(name) && hasRecords(disk, name)) {
-                throw Failures.missing(path, "it says whose directory this is, and " + name + " holds records");
+                throw Failures.missing(path, "it identifies the directory's owner, and " + name + " holds records");
             }
             if (SnapshotName.parse(name) != null) {
-                throw Failures.missing(path, "it says whose directory this is, and " + name + " is a snapshot");
+                throw Failures.missing(path, "it identifies the directory's owner, and " + name + " is a snapshot");
             }
         }
         if (names.contains(Manifest.FILE) && readManifest().bootCount() > 0) {
-            throw Failures.missing(path, "it says whose directory this is, and by its manifest it was in use");
+            throw Failures.missing(
+                    path,
+                    "it identifies the directory's owner, and the manifest shows that the directory was in" + " use");
         }
     }
 
@@ -220,16 +224,16 @@ final class StorageDirectory {
             throw new StorageException(
                     Code.FOREIGN,
                     path() + " belongs to node " + found.node() + ", not to node " + node
-                            + ". Give each node a directory of its own.",
+                            + ". Give each node its own directory.",
                     null);
         }
         if (!found.foundingRecord().equals(foundingRecord)) {
             throw new StorageException(
                     Code.FOREIGN,
-                    path() + " was founded as cluster " + Long.toHexString(Owner.cluster(found.foundingRecord()))
-                            + ", with other members, quorums or limits than this node was started with, which make cluster "
-                            + Long.toHexString(Owner.cluster(foundingRecord))
-                            + ". Start it with those that the cluster was founded with.",
+                    path() + " was bootstrapped as cluster " + Long.toHexString(Owner.cluster(found.foundingRecord()))
+                            + ", but this node was started with different members, quorums or limits, which define"
+                            + " cluster " + Long.toHexString(Owner.cluster(foundingRecord))
+                            + ". Start it with the configuration that the cluster was bootstrapped with.",
                     null);
         }
     }
@@ -254,7 +258,7 @@ final class StorageDirectory {
                         header.logicalStart() <= listed.start() && there.contains(Segment.name(header.segment())));
     }
 
-    /** {@return whether a file that the manifest does not name is a segment that it should name} */
+    /** {@return whether a file that the manifest does not list is a segment that it should list} */
     static boolean isOmitted(Disk disk, String name, Set<String> names, Manifest listed, Owner found)
             throws IOException {
         return isOmitted(disk, name, names, listed, found, header -> {});
@@ -266,7 +270,7 @@ final class StorageDirectory {
         return Segment.isName(name) && hasRecords(disk, name, headers) && !isTrimmed(disk, name, names, listed, found);
     }
 
-    /** A copied segment that the manifest names already is whole; what may be missing is its last name. */
+    /** Gives copied segments their final names. A copy that the manifest already lists is complete. */
     private void finishCopies(List<String> names, Manifest listed) throws IOException {
         for (String name : listed.names()) {
             if (!names.contains(name)) {
@@ -276,7 +280,7 @@ final class StorageDirectory {
         }
     }
 
-    /** A segment that lies below all that the manifest names, and is ours, was to be deleted. */
+    /** Returns whether a file is a trimmed segment: it belongs to this storage and precedes all listed segments. */
     private static boolean isTrimmed(Disk disk, String name, Set<String> names, Manifest listed, Owner found)
             throws IOException {
         SegmentHeader header = header(disk, name);
@@ -286,7 +290,10 @@ final class StorageDirectory {
                 && (header.logicalStart() < listed.start() || isEmptyBefore(disk, header, listed, names));
     }
 
-    /** One that was left before anything in it counted begins where the next one does. */
+    /**
+     * Returns whether a segment is an empty predecessor of the first listed segment. A segment that was sealed without
+     * any valid record starts at the same position as its successor.
+     */
     private static boolean isEmptyBefore(Disk disk, SegmentHeader header, Manifest listed, Set<String> names)
             throws IOException {
         String name = Segment.name(listed.segments().get(0));
@@ -303,7 +310,7 @@ final class StorageDirectory {
         }
     }
 
-    /** What a crash left behind: files that were not finished, segments in which nothing was written, or that were trimmed. */
+    /** Deletes the files that a crash left behind: unfinished files, unused segments and trimmed segments. */
     private void removeOrphans(List<String> names, Manifest listed) throws IOException {
         Set<String> expected = listed.names();
         for (String name : names) {
@@ -315,7 +322,10 @@ final class StorageDirectory {
         }
     }
 
-    /** Deletes what nobody needs. If that fails, the next start tries again. {@return whether it is gone} */
+    /**
+     * Deletes an obsolete file. If that fails, the next start tries again.
+     * @return whether the file no longer exists
+     */
     static boolean deleteIfPossible(Disk disk, String name) {
         try {
             disk.delete(name);
@@ -341,7 +351,7 @@ final class StorageDirectory {
             if (header != null) {
                 headers.accept(header);
             }
-            if (header != null && header.usedBefore()) { // not those that it held then
+            if (header != null && header.usedBefore()) { // Ignore the stale records of a recycled file.
                 Chain chain = new Chain(header.cluster(), header.storageId());
                 SegmentScan scan = new SegmentScan(disk, new Segment(header), file, chain);
                 boolean found = scan.nextBatchHeader(SegmentHeader.BYTES, size) >= 0;

@@ -6,47 +6,46 @@ import javax.crypto.SecretKey;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The keys with which a {@link FileStorage} encrypts what it writes. Each has an id, which the files name; the keys
- * themselves are never written. {@link #file} reads them from a file; a service that keeps keys is put behind the same
- * two methods. {@code docs/guide/encryption.md} says how keys are made, changed and given up.
+ * Supplies the keys with which a {@link FileStorage} encrypts its files. Each key has an id, which is stored in the
+ * files. The keys themselves are never stored. {@link #file} reads keys from a file. To use a key management service,
+ * implement the two methods of this interface. {@code docs/guide/encryption.md} describes how to create, rotate and
+ * retire keys.
  *
- * <p>Both are called when the storage is opened, which waits for the answers, and then every ten seconds by the
- * thread {@code paxos-storage-keys}, for which nothing waits. That checks that a restart would get the current key and
- * all keys that the files need. A key that was given once is remembered until the storage is closed.
+ * <p>Both methods are called when the storage is opened, and the opening waits for their results. After that, the
+ * thread {@code paxos-storage-keys} calls them every ten seconds, without blocking the storage. These calls check that
+ * a restart would get the current key and all keys that the files need. A key that was returned once is cached until
+ * the storage is closed.
  */
 public interface StorageKeys {
 
     /**
-     * Says with which key new files are encrypted. Another answer than before holds for files that are begun after it
-     * was given.
-     *
-     * @return its id, 1 to 1,024 bytes in UTF-8 without control characters, which stand in the files and in the log;
-     *     null to write new files without encryption
-     * @throws IOException if that cannot be told now. A storage that is being opened is not opened then; one that is
-     *     open reports it in {@link FileStorage#encryption} and goes on with the key that it has
+     * Returns the id of the key for new files. If the id changes, the new key applies to the files that are created
+     * afterwards.
+     * @return the id, which is written to the files and to the log, and must be 1 to 1,024 bytes of UTF-8 without
+     *     control characters; null to write new files without encryption
+     * @throws IOException if the id cannot be determined now. Opening a storage then fails. A storage that is already
+     *     open reports the error in {@link FileStorage#encryption} and continues with its current key
      */
     @Nullable
     String current() throws IOException;
 
     /**
-     * Finds a key. It must be there as long as a file needs it.
-     *
-     * @param id what {@link #current} said when the file was written
-     * @return 32 random bytes; null if there is no such key
-     * @throws IOException if it cannot be got now
+     * Returns the key with the given id. A key must remain available as long as any file needs it.
+     * @param id the id that {@link #current} returned when the file was written
+     * @return a key of 32 random bytes; null if there is no such key
+     * @throws IOException if the key cannot be fetched now
      */
     @Nullable
     SecretKey key(String id) throws IOException;
 
     /**
-     * Reads keys from a text file in UTF-8, one a line: an id, then 32 random bytes in Base64 or as 64 hexadecimal
-     * digits. Between them stand spaces, {@code =} or {@code :}. The last line names the key for new files; if it says
-     * {@code plain} they are not encrypted. What follows {@code #} is a comment.
+     * Reads keys from a UTF-8 text file with one key per line. A line has an id, followed by 32 random bytes in Base64
+     * or as 64 hexadecimal digits. The two are separated by spaces, {@code =} or {@code :}. The last line specifies the
+     * key for new files. If that line is {@code plain}, new files are not encrypted. A {@code #} starts a comment.
      *
-     * <p>The file is read every second, so a line that is added holds without a restart.
-     *
-     * @param file the file, which nobody but the owner of this process should be able to read
-     * @return its keys
+     * <p>The file is read every second, so an added line takes effect without a restart.
+     * @param file the file, which should be readable only by the user that runs this process
+     * @return the keys in the file
      */
     static StorageKeys file(Path file) {
         return new KeyFile(file);

@@ -6,16 +6,17 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 
 /**
- * Moves the end of the journal, which no mark covers, to a new segment. After a force that failed the operating system may take
- * pages for written that are not, and then neither another force nor the same bytes written again to the same place mend that
- * (docs/internals/storage.md, "What a start does"). What is written to a new file is.
+ * Moves the tail of the journal, which no sync mark covers, to a new segment. After a failed fsync, the operating
+ * system may treat pages as written although they are not. Neither another fsync nor rewriting the same bytes in place
+ * repairs that (docs/internals/storage.md, "What a start does"). Only writing to a new file is reliable.
  *
- * <p>The old segment ends where its marks end: what is behind stays there unread. The new one continues there, with the same
- * journal positions, batch numbers and marks; only the CRCs are others, since they depend on the place. So nothing is ever
- * written twice to one place of the journal. What is encrypted stays as it is, with the key that it has ({@link SegmentKeys}).
+ * <p>The old segment ends where its sync marks end, and the data after that is never read again. The new segment
+ * continues from there, with the same journal positions, batch numbers and marks. Only the CRCs differ, because they
+ * depend on the location. No location in the journal is therefore ever written twice. Encrypted records are copied
+ * unchanged and keep their key ({@link SegmentKeys}).
  *
- * <p>The new file has an unfinished name until the manifest names it: a segment under its own name that holds records and is not
- * in the manifest would mean that the manifest is an old copy.
+ * <p>The new file has a temporary name until the manifest lists it. Otherwise a crash could leave a segment that holds
+ * records but is not listed, which would indicate a stale manifest.
  */
 final class TailCopy {
     private static final int BUFFER_BYTES = 256 * 1024;
@@ -24,7 +25,7 @@ final class TailCopy {
     private final Disk disk;
     private final Chain chain;
     private final ByteBuffer buffer = Writes.zeros(BUFFER_BYTES);
-    private long written; // where the buffer goes
+    private long written; // The file offset at which the buffer will be written.
 
     TailCopy(StorageDirectory directory, Chain chain) {
         this.directory = directory;
@@ -32,12 +33,12 @@ final class TailCopy {
         this.chain = chain;
     }
 
-    /** {@return the name of a segment while it is being copied} */
+    /** {@return the temporary name of a segment while it is being copied} */
     static String unfinished(String name) {
         return name + CopiedFile.TEMPORARY;
     }
 
-    /** {@return the name that a segment will have, or has} */
+    /** {@return the final name of a segment, given its temporary or final name} */
     static String finished(String name) {
         return name.endsWith(CopiedFile.TEMPORARY)
                 ? name.substring(0, name.length() - CopiedFile.TEMPORARY.length())
@@ -45,15 +46,14 @@ final class TailCopy {
     }
 
     /**
-     * Copies whole batches from the end of the last segment.
-     *
-     * @param scan looks at that segment
+     * Copies complete batches from the end of the last segment.
+     * @param scan a cursor over that segment
      * @param old that segment
-     * @param from where its last mark ends
-     * @param to where its last whole batch ends, perhaps there, too
-     * @param crc the CRC of the last record that stays
-     * @param firstBatch the number of the first batch that goes
-     * @return the segment that is now the last one
+     * @param from the offset up to which its sync marks reach
+     * @param to the end offset of its last complete batch, which may equal {@code from}
+     * @param crc the CRC of the last record that stays in the old segment
+     * @param firstBatch the number of the first batch to copy
+     * @return the new last segment
      */
     Segment copy(SegmentScan scan, Segment old, long from, long to, int crc, long firstBatch) throws IOException {
         long id = directory.newSegment();
@@ -61,7 +61,7 @@ final class TailCopy {
         int needed = SegmentHeader.roundUp(SegmentHeader.BYTES + to - from);
         boolean full = disk.usableBytes() - Reserve.SMALL_BYTES < Math.max(directory.segmentBytes(), needed);
         Reserve reserve = directory.reserve();
-        DiskFile reserved = full ? reserve.become(name, needed) : null; // cutOff gives back nearly as much space
+        DiskFile reserved = full ? reserve.become(name, needed) : null; // cutOff frees nearly as much space again.
         Segment copy;
         try (DiskFile file = reserved == null ? disk.create(name) : reserved) {
             int bytes = reserved != null
@@ -104,7 +104,7 @@ final class TailCopy {
         int crcHere = crcBefore;
         for (long at = from; at < to; at = scan.next()) {
             if (!scan.moveTo(at, to, crcThere)) {
-                throw new IOException(scan.path() + ": offset " + at + ": it changed between two looks at it");
+                throw new IOException(scan.path() + ": offset " + at + ": the record changed between two reads");
             }
             crcThere = scan.crc();
             ByteBuffer record = scan.record();
@@ -141,8 +141,8 @@ final class TailCopy {
     }
 
     /**
-     * Gives back the space behind the end of a segment that was left early. Whole pages, so that none that holds records is
-     * written again.
+     * Frees the space after the end of a segment that was sealed early. It truncates at a page boundary, so that no
+     * page that holds records is written again.
      */
     void cutOff(Segment left, long end) throws IOException {
         try (DiskFile file = disk.open(left.name, true)) {

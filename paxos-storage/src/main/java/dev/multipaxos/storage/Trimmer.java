@@ -28,7 +28,7 @@ final class Trimmer {
     private final SlotIndex index;
     private final Remover remover;
     private final Spares spares;
-    private final Map<Integer, Long> keepBytes = new HashMap<>(); // the latest request of each group
+    private final Map<Integer, Long> keepBytes = new HashMap<>(); // The latest request of each group.
 
     Trimmer(StorageDirectory directory, SlotIndex index, Remover remover, Spares spares) {
         this.directory = directory;

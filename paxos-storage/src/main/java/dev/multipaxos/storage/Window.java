@@ -19,7 +19,7 @@ final class Window {
     private long start;
     private int filled;
     private long end = Long.MAX_VALUE;
-    private @Nullable IOException unreadable; // the latest read error
+    private @Nullable IOException unreadable; // The latest read error.
     private long unreadableAt;
 
     Window(DiskFile file) {
@@ -41,7 +41,7 @@ final class Window {
         return new Window(file, BYTES, true);
     }
 
-    /** Limits read-ahead to the given offset, because the caller will request nothing after it. */
+    /** Limits read-ahead to the given offset, because the caller will request no data after it. */
     void endsAt(long place) {
         end = place;
     }
@@ -77,7 +77,7 @@ final class Window {
         try {
             return file.read(buffer, offset);
         } catch (ClosedChannelException e) {
-            throw e; // closed by an interrupt, which is not a fault of the file
+            throw e; // An interrupt closed the channel, which is not a fault of the file.
         } catch (IOException e) {
             if (!overUnreadable) {
                 throw e;

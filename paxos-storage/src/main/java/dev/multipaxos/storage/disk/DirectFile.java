@@ -64,7 +64,7 @@ final class DirectFile implements DiskFile {
         try {
             channel = FileChannel.open(path, StandardOpenOption.READ, direct);
         } catch (IOException | UnsupportedOperationException e) {
-            FileChannel.open(path, StandardOpenOption.READ).close(); // throws if direct I/O was not the cause
+            FileChannel.open(path, StandardOpenOption.READ).close(); // This throws if direct I/O was not the cause.
             return null;
         }
         DirectFile file = new DirectFile(channel, block);
@@ -81,7 +81,7 @@ final class DirectFile implements DiskFile {
             read(ByteBuffer.allocate(1), 0);
             return false;
         } catch (IOException e) {
-            return true; // or the first block is unreadable, in which case a buffered read fails too
+            return true; // If the first block is merely unreadable, a buffered read fails too.
         }
     }
 

@@ -35,8 +35,8 @@ final class DirectWrites implements DiskFile {
     private static final int BYTES_MAX = 4 * 1024 * 1024;
 
     private final FileChannel channel;
-    private final ByteBuffer last = aligned(PAGE_BYTES); // the page in which the last write ended, as on disk
-    private long lastAt = -1; // the offset of that page, or -1 if none is cached
+    private final ByteBuffer last = aligned(PAGE_BYTES); // A copy of the page in which the last write ended.
+    private long lastAt = -1; // The offset of that page, or -1 if no page is cached.
     private ByteBuffer pages;
 
     private DirectWrites(FileChannel channel, ByteBuffer pages) {
@@ -50,7 +50,7 @@ final class DirectWrites implements DiskFile {
             FileStore store = Files.getFileStore(directory);
             return COHERENT.contains(store.type()) && PAGE_BYTES % store.getBlockSize() == 0;
         } catch (IOException | UnsupportedOperationException e) {
-            return false; // a chroot has no mount table
+            return false; // A chroot has no mount table.
         }
     }
 
@@ -87,7 +87,7 @@ final class DirectWrites implements DiskFile {
                 channel.close();
             }
         } catch (IOException e) {
-            LOG.debug("a file to which nothing was written could not be closed", e);
+            LOG.debug("an unused file could not be closed", e);
         }
     }
 
@@ -121,7 +121,7 @@ final class DirectWrites implements DiskFile {
             pages.put(end, known(from + whole - PAGE_BYTES), end % PAGE_BYTES, whole - end);
         }
         take(sources, skipped, end);
-        lastAt = -1; // the file's content is unknown if the write fails
+        lastAt = -1; // The file's content is unknown if the write fails.
         pages.limit(whole);
         while (pages.hasRemaining()) {
             int count = channel.write(pages, from + pages.position());
@@ -160,7 +160,7 @@ final class DirectWrites implements DiskFile {
 
     @Override
     public void force(boolean metadata) throws IOException {
-        channel.force(metadata); // the device has its own cache
+        channel.force(metadata); // The device has its own cache.
     }
 
     @Override

@@ -39,11 +39,10 @@ public interface Disk {
 
     /**
      * Opens a file.
-     *
-     * @param name its name
+     * @param name the file name
      * @param writable false to open it for reading only
      * @return the file
-     * @throws IOException if that failed
+     * @throws IOException if an I/O error occurs
      */
     DiskFile open(String name, boolean writable) throws IOException;
 
@@ -80,17 +79,15 @@ public interface Disk {
     void rename(String from, String to) throws IOException;
 
     /**
-     * Removes a file.
-     *
-     * @param name its name
-     * @throws IOException if that failed
+     * Deletes a file.
+     * @param name the file name
+     * @throws IOException if an I/O error occurs
      */
     void delete(String name) throws IOException;
 
     /**
      * Makes the names in the directory durable.
-     *
-     * @throws IOException if that failed
+     * @throws IOException if an I/O error occurs
      */
     void syncDirectory() throws IOException;
 

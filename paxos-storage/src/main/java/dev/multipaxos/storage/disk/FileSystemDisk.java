@@ -42,7 +42,7 @@ public final class FileSystemDisk implements Disk {
     /** Null until first needed, because computing it reads the mount table. */
     private @Nullable Boolean suitsDirectWrites; // guarded by this
 
-    private @Nullable DirectWrites journal; // the file opened last; guarded by this
+    private @Nullable DirectWrites journal; // The file opened last; guarded by this.
 
     /**
      * Creates a disk for a directory without accessing the file system.
@@ -60,7 +60,7 @@ public final class FileSystemDisk implements Disk {
             missing.add(0, path);
         }
         for (Path path : missing) {
-            Files.createDirectories(path); // another process may be creating the same directory
+            Files.createDirectories(path); // Another process may be creating the same directory.
             Path parent = path.getParent();
             if (parent != null) {
                 syncDirectory(parent);
@@ -171,7 +171,8 @@ public final class FileSystemDisk implements Disk {
     }
 
     /**
-     * Tries to lock a file and returns true if it was already locked. Then, or on failure, the channel is disposed of.
+     * Tries to lock a file and returns true if it was already locked. In that case, or on failure, the caller must no
+     * longer use or close the channel.
      */
     private static boolean isTaken(FileChannel channel, boolean shared) throws IOException {
         boolean done = false;
@@ -203,7 +204,7 @@ public final class FileSystemDisk implements Disk {
             return false;
         }
         FileChannel channel = FileChannel.open(file, StandardOpenOption.READ);
-        if (isTaken(channel, true)) { // a shared lock needs no write permission
+        if (isTaken(channel, true)) { // A shared lock needs no write permission.
             return true;
         }
         channel.close();
@@ -231,14 +232,14 @@ public final class FileSystemDisk implements Disk {
     /** Queries by path, because a {@link java.nio.file.FileStore} needs the mount table, which a chroot lacks. */
     private long bytes(ToLongFunction<File> which) throws IOException {
         if (directory.getFileSystem() != FileSystems.getDefault()) {
-            return Long.MAX_VALUE; // an in-memory or archive file system
+            return Long.MAX_VALUE; // This is an in-memory or archive file system.
         }
         File file = directory.toFile();
         long bytes = which.applyAsLong(file);
         if (bytes == 0 && file.getTotalSpace() == 0) {
-            throw new IOException(directory + ": the file system does not say how large it is");
+            throw new IOException(directory + ": the file system does not report its size");
         }
-        return bytes < 0 ? Long.MAX_VALUE : bytes; // the value overflowed a long
+        return bytes < 0 ? Long.MAX_VALUE : bytes; // A negative value has overflowed a long.
     }
 
     @Override

@@ -8,7 +8,7 @@ import java.util.List;
  * journal segment by segment, and then the snapshots. Unreadable data is reported as corruption, and the visit
  * continues with the readable data after it.
  */
-@SuppressWarnings("MissingJavadocMethod") // each method's Javadoc describes what it receives
+@SuppressWarnings("MissingJavadocMethod") // Each method's Javadoc describes what it receives.
 public interface DirectoryVisitor {
 
     /**
@@ -22,9 +22,8 @@ public interface DirectoryVisitor {
 
     /**
      * Visits the manifest, which lists the expected content of the directory.
-     *
      * @param bootCount the number of times the storage was opened
-     * @param durable a journal position below which everything was durable when the manifest was written
+     * @param durable a journal position below which all data was durable when the manifest was written
      * @param segments the files of the journal, in order
      */
     default void manifest(long bootCount, long durable, List<String> segments) {}
@@ -49,12 +48,11 @@ public interface DirectoryVisitor {
 
     /**
      * Visits a batch, which is the data made durable by one fsync. Its records follow.
-     *
      * @param file the segment
      * @param offset the offset in the segment
      * @param number the batch number
      * @param bytes the batch size
-     * @param mark the journal position below which everything was durable when the batch was written
+     * @param mark the journal position below which all data was durable when the batch was written
      */
     default void batch(String file, long offset, long number, long bytes, long mark) {}
 
