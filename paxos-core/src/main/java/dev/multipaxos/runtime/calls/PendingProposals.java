@@ -199,7 +199,7 @@ public final class PendingProposals {
 
     /**
      * Resends the commands that a remote leader has not handled in time. The timeout doubles each time, because the
-     * command may still be in the leader's queue, which duplicates would lengthen. Called once per tick, unless this
+     * command may still be in the leader's queue, which duplicates would lengthen. Called periodically, unless this
      * node leads.
      */
     public void retry(long nowNanos) {
