@@ -1,5 +1,5 @@
 #!/bin/sh
-# Measures what many groups in one process cost. See README.md.
+# Measures the cost of running many groups in one process. See README.md.
 #   ./run.sh build
 #   ./run.sh run [--steps=rest,all,one,restart,kill,replace] [--warmup=12] [--measure=4] [--rounds=3] ... [SYSTEM...]
 #   ./run.sh table RESULTS...

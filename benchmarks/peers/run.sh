@@ -13,7 +13,7 @@ case "${1:-}" in
         (cd ../.. && mvn -q -B -DskipTests -Djacoco.skip -Dspotless.check.skip -pl paxos-bom,paxos-storage,paxos-transport-netty,paxos-micrometer -am install)
         exec mvn -q -B package "$@" ;;
     limits) shift; exec ${NICE:+nice -n "$NICE"} java -cp 'limits/target/classes:limits/target/lib/*' peerbench.limits.Limits target/limits "$@" ;;
-    compare) shift # what docs/performance.md publishes; while a part runs the machine must do nothing else
+    compare) shift # produces the results in docs/performance.md; the machine must be otherwise idle
         part=${1:-}
         case "$part" in
             remote | embedded | ideal | options | reads | sizes | distance | failures) shift ;;
@@ -71,12 +71,12 @@ case "${1:-}" in
 esac
 disk=$(lsblk -no pkname "$(df --output=source . | tail -1)" 2>/dev/null | head -1)
 [ -n "$disk" ] || disk=$(basename "$(df --output=source . | tail -1)")
-# some systems listen on all addresses: give them a network of their own, with nothing but a loopback
+# Some systems listen on all addresses, so run them in a network namespace that has only a loopback interface.
 if [ "${1:-}" != table ] && [ "${1:-}" != plot ] && [ "${NETNS:-1}" = 1 ] && unshare -n true 2>/dev/null; then
     export NETNS=0
     exec unshare -n sh -c 'ip link set lo up && exec "$0" "$@"' ./run.sh "$@"
 fi
-# NICE=-10 keeps the measured processes ahead of other work on a shared machine (the children inherit it)
+# NICE=-10 gives the measured processes priority over other work on a shared machine. Child processes inherit it.
 exec ${NICE:+nice -n "$NICE"} java -Xmx256m -XX:+UseSerialGC -Dbase="$PWD" -Ddisk="$disk" -Detcd="${ETCD:-etcd}" \
     ${EXTRA:+"-Dextra=$EXTRA"} \
     ${WORKER_JAVA:+-Dworker.java="$WORKER_JAVA"} ${WORKER_JVM:+"-Dworker.jvm=$WORKER_JVM"} \

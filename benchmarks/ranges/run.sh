@@ -1,5 +1,5 @@
 #!/bin/sh
-# Counts the transfers a second of transactional maps side by side. See README.md.
+# Compares the transfers per second of transactional maps. See README.md.
 #   ./run.sh compare [--rounds=2] ...
 #   ./run.sh build
 #   ./run.sh [--clients=64,1] [--warmup=20] [--measure=10] [--rounds=3] [--results=target/results.txt] SYSTEM...
@@ -8,7 +8,7 @@ set -eu
 cd "$(dirname "$0")"
 case "${1:-}" in
     build)
-        # the goal, not the phase, which would make Javadoc first
+        # Use the install goal, because the install phase would build Javadoc first.
         (cd ../.. && mvn -q -B -Dmaven.test.skip -Djacoco.skip -pl paxos-sql,paxos-ranges -am package install:install)
         (cd ../peers && mvn -q -B -pl .,core install)
         (cd ../sql && mvn -q -B -Dmaven.test.skip install)
@@ -22,6 +22,6 @@ esac
 [ -d target/lib ] || { echo "not built yet: ./run.sh build" >&2; exit 2; }
 disk=$(lsblk -no pkname "$(df --output=source . | tail -1)" 2>/dev/null | head -1)
 [ -n "$disk" ] || disk=$(basename "$(df --output=source . | tail -1)")
-PATH=$PATH:/usr/sbin # where Debian has mariadbd
+PATH=$PATH:/usr/sbin # Debian installs mariadbd here
 exec java -Xms512m -Xmx2g @ignite.options -Dfile.encoding=UTF-8 -Ddisk="$disk" \
     -cp 'target/classes:target/lib/*' peerbench.Maps "$@"

@@ -1,5 +1,5 @@
 #!/bin/sh
-# Counts the transfers a second of SQL databases side by side. See README.md.
+# Compares the transfers per second of SQL databases. See README.md.
 #   ./run.sh build
 #   ./run.sh [--clients=64,1] [--warmup=20] [--measure=10] [--rounds=3] [--results=target/results.txt] SYSTEM...
 #   ./run.sh table RESULTS...

@@ -11,15 +11,15 @@ import java.util.LongSummaryStatistics;
 import java.util.Map;
 import java.util.stream.Collectors;
 
-/** What the ledger keeps in the ranges: accounts, and for each teller how many transfers it has made. Thread-safe. */
+/** The ledger's data in the ranges: the accounts, and a transfer counter for each teller. Thread-safe. */
 final class Books {
     static final int ACCOUNTS = 1_000;
     static final long BALANCE = 1_000;
 
-    /** The account that has a part in half of all that is done. */
+    /** The account that takes part in half of all operations. */
     static final int HOT = 500;
 
-    /** All accounts at one moment. */
+    /** A summary of all accounts at one point in time. */
     record Total(long accounts, long money, long lowest) {
 
         boolean addsUp() {
@@ -34,7 +34,7 @@ final class Books {
         }
     }
 
-    /** The accounts and the tellers' counters at one moment. */
+    /** The accounts' total and the tellers' counters at one point in time. */
     record Closing(Total total, Map<String, Long> counters) {}
 
     private final Ranges ranges;
@@ -51,7 +51,7 @@ final class Books {
         return String.format(Locale.ROOT, "%03d", account);
     }
 
-    /** Opens the accounts. It is harmless to repeat. */
+    /** Creates the accounts. Idempotent. */
     void open() {
         ranges.transact(tx -> {
             if (tx.get(accounts, key(0)).isEmpty()) {
@@ -61,10 +61,13 @@ final class Books {
             }
             return true;
         });
-        ranges.split(counters, ""); // so that even the first transfer spans two ranges
+        ranges.split(counters, ""); // Make even the first transfer span two ranges.
     }
 
-    /** Moves an amount, or as much of it as there is, and counts that for the teller in the same transaction. */
+    /**
+     * Moves an amount, or the whole balance if that is less, and increments the teller's counter in the same
+     * transaction.
+     */
     void transfer(String teller, int from, int to, long amount) {
         ranges.transact(tx -> {
             long balance = tx.get(accounts, key(from)).orElseThrow();
@@ -80,12 +83,12 @@ final class Books {
         return accounts.get(key(account)).orElseThrow();
     }
 
-    /** {@return the total by a view, which hinders no transfer} */
+    /** {@return the total, read from a view, which does not block transfers} */
     Total total() {
         return ranges.view(this::total);
     }
 
-    /** {@return everything, by a transaction} */
+    /** {@return the total and all counters, read in one transaction} */
     Closing closing() {
         return ranges.transact(tx -> new Closing(
                 total(tx), tx.scan(counters).collect(Collectors.toMap(Table.Entry::key, Table.Entry::value))));
@@ -97,7 +100,7 @@ final class Books {
         return new Total(all.getCount(), all.getSum(), all.getMin());
     }
 
-    /** {@return the one of all ranges that has the hot account} */
+    /** {@return the range that contains the hot account} */
     static RangeStatus hotRange(List<RangeStatus> all) {
         return all.stream()
                 .filter(range -> range.start().compareTo("accounts/" + key(HOT)) <= 0)
@@ -105,7 +108,7 @@ final class Books {
                 .orElseThrow();
     }
 
-    /** {@return how many borders among the accounts nobody has asked for} */
+    /** {@return the number of automatic splits among the accounts} */
     static long splits(List<RangeStatus> all) {
         return all.stream()
                 .filter(range -> !range.pinned() && range.start().startsWith("accounts/"))

@@ -6,7 +6,7 @@ import dev.multipaxos.ranges.Ranges;
 import dev.multipaxos.ranges.Table;
 import java.time.Duration;
 
-/** Writes and reads two accounts on the three {@link HelloRanges}, in each of the ways that there are. */
+/** Writes two accounts on the three {@link HelloRanges} servers, and reads them with each kind of read. */
 public final class HelloRangesClient {
 
     private HelloRangesClient() {}
@@ -17,7 +17,7 @@ public final class HelloRangesClient {
             accounts.put("alice", 100L);
             accounts.put("zoe", 100L);
 
-            // Both writes or neither. The function runs again if another transaction was in the way.
+            // Both writes commit or neither does. The function is retried if it conflicts with another transaction.
             boolean paid = ranges.transact(tx -> {
                 long balance = tx.get(accounts, "alice").orElse(0L);
                 if (balance < 30) {
@@ -29,26 +29,26 @@ public final class HelloRangesClient {
             });
             System.out.println("paid: " + paid);
 
-            // One key, with all that was acknowledged before.
+            // Read one key. The result reflects all previously acknowledged writes.
             long alice = accounts.get("alice").orElseThrow();
             System.out.println("alice: " + alice);
 
-            // One snapshot of all ranges, which hinders no writer.
+            // Read one snapshot of all ranges, without blocking writers.
             long total = ranges.view(
                     view -> view.scan(accounts).mapToLong(Table.Entry::value).sum());
             System.out.println("total: " + total);
 
-            // A snapshot that may be 5 s old, from the nearest copies. It may lack the writes above.
+            // Read a snapshot that is up to 5 s old from the nearest replicas. It may lack the writes above.
             long count = ranges.view(
                     Duration.ofSeconds(5), view -> view.scan(accounts).count());
             System.out.println("accounts a moment ago: " + count);
 
-            // A value that may be 1 s old, from a cache in this process.
+            // Read a value that is up to 1 s old from a cache in this process.
             Table<String, Long> cached = accounts.cached(Duration.ofSeconds(1));
             long zoe = cached.get("zoe").orElseThrow();
             System.out.println("zoe: " + zoe);
 
-            // Ranges split by themselves when they are large or busy; this asks for a border.
+            // Ranges split automatically when they are large or busy. This requests a split at a given key.
             ranges.split(accounts, "m");
             for (RangeStatus range : ranges.status()) {
                 System.out.printf(

@@ -19,23 +19,26 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** Five hosts, clients that move money, ranges that split, and processes that are killed: the books stay right. */
+/**
+ * Runs transfers on five hosts while ranges split and processes are killed, and checks that the accounts stay correct.
+ */
 @Command(
         name = "ledger",
-        description = "Moves money between 1,000 accounts in the ranges of five hosts. One account is hot, so that its"
-                + " range splits. Kills hosts and clients, starts them again, and checks the books.",
+        description = "Moves money between 1,000 accounts in the ranges of five hosts. One account is hot, so"
+                + " that its range splits. Kills and restarts hosts and clients, and then verifies the" + " accounts.",
         exitCodeListHeading = "Exit codes:%n",
-        exitCodeList = {"0:All is right.", "1:Something is wrong; the data and logs are kept.", "2:Wrong arguments."},
+        exitCodeList = {"0:All checks passed.", "1:A check failed; the data and logs are kept.", "2:Invalid arguments."
+        },
         sortOptions = false)
-@SuppressWarnings("NullAway.Init") // picocli fills the fields
+@SuppressWarnings("NullAway.Init") // picocli sets the fields.
 public final class Ledger implements Callable<Integer> {
 
     @Option(
             names = "--seconds",
             paramLabel = "N",
             defaultValue = "30",
-            description = "How long the clients work at least (default: ${DEFAULT-VALUE}). They go on until a range has"
-                    + " split, and until what was killed is back.")
+            description = "The minimum time that the clients run (default: ${DEFAULT-VALUE}). They continue until"
+                    + " a range has split and the killed processes have been restarted.")
     private int seconds;
 
     @Option(names = "--dir", paramLabel = "DIR", description = "Where the hosts keep their data (default: target).")
@@ -45,7 +48,7 @@ public final class Ledger implements Callable<Integer> {
             names = {"-h", "--help"},
             usageHelp = true,
             description = "Show this help and exit.")
-    @SuppressWarnings("UnusedVariable") // picocli reads it
+    @SuppressWarnings("UnusedVariable") // picocli reads the option.
     private boolean help;
 
     @Spec
@@ -62,7 +65,7 @@ public final class Ledger implements Callable<Integer> {
         Path directory = makeDirectory();
         Processes processes = new Processes(directory);
         Thread cleaner = new Thread(() -> clean(processes, directory), "ledger-cleaner");
-        Runtime.getRuntime().addShutdownHook(cleaner); // for Ctrl-C
+        Runtime.getRuntime().addShutdownHook(cleaner); // Clean up on Ctrl-C.
         List<String> wrong;
         try (processes) {
             wrong = run(processes, directory, out);
@@ -104,12 +107,12 @@ public final class Ledger implements Callable<Integer> {
                 onlooker.check();
             });
             try (onlooker) {
-                patience.await("the accounts to be opened", () -> {
+                patience.await("the accounts to be created", () -> {
                     books.open();
                     return true;
                 });
-                out.println("Each second: the total by a view, and the host that leads each range, in the order of the"
-                        + " keys; [ ] has the hot account, * is splitting");
+                out.println("Each line shows the total from a view and the leader of each range in key order; ["
+                        + " ] marks the hot account's range, and * a range that is splitting");
                 onlooker.start();
                 new Story(processes, onlooker, patience, out).tell(seconds);
             }
@@ -119,7 +122,10 @@ public final class Ledger implements Callable<Integer> {
         }
     }
 
-    /** After Ctrl-C this never returns: the cleaner has killed the processes, and that is no failure to tell of. */
+    /**
+     * Removes the shutdown hook. After Ctrl-C this blocks until the JVM exits, so that the processes that the hook
+     * killed are not reported as a failure.
+     */
     private static void dismiss(Thread cleaner) throws InterruptedException {
         try {
             Runtime.getRuntime().removeShutdownHook(cleaner);
@@ -140,10 +146,10 @@ public final class Ledger implements Callable<Integer> {
     }
 
     /**
-     * Makes the command line.
+     * Creates the command line.
      *
-     * @param out where results go
-     * @param err where complaints go
+     * @param out the stream for results
+     * @param err the stream for errors
      * @return the command line
      */
     static CommandLine commandLine(PrintWriter out, PrintWriter err) {
@@ -153,7 +159,7 @@ public final class Ledger implements Callable<Integer> {
     /**
      * Runs the command line and exits.
      *
-     * @param args its words
+     * @param args the command-line arguments
      */
     public static void main(String[] args) {
         PrintWriter out = new PrintWriter(System.out, true, StandardCharsets.UTF_8);

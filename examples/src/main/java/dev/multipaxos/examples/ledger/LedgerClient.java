@@ -14,14 +14,14 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * One client process of the ledger. Its tellers, a thread each, print when a transfer begins and how it ends, for the
- * {@link Tally}. At the end of its input they finish what they have begun.
+ * One client process of the ledger. Each teller is a thread that prints the start and the outcome of every transfer,
+ * for the {@link Tally}. When standard input is closed, the tellers finish their current transfers and exit.
  */
 public final class LedgerClient {
     private static final int TELLERS = 2;
     private static final int AMOUNT_MAX = 100;
 
-    // The pauses bound the load, and with it the number of ranges, however fast the machine is.
+    // The pauses limit the load, and therefore the number of ranges, regardless of the machine's speed.
     private static final long TRANSFER_PAUSE_MILLIS = 150;
     private static final long LOOK_PAUSE_MILLIS = 80;
 
@@ -36,14 +36,14 @@ public final class LedgerClient {
     /**
      * Runs a client.
      *
-     * @param arguments a name that no other has had, and the hosts, {@code host:port} each
-     * @throws IOException if its input cannot be read
+     * @param arguments a unique client name, followed by the hosts as {@code host:port}
+     * @throws IOException if standard input cannot be read
      * @throws InterruptedException never
      */
     public static void main(String[] arguments) throws IOException, InterruptedException {
         Thread.setDefaultUncaughtExceptionHandler((thread, failure) -> {
             failure.printStackTrace();
-            System.exit(1); // which the ledger notices
+            System.exit(1); // The ledger process detects the exit.
         });
         try (Ranges ranges = Ranges.connect(Arrays.copyOfRange(arguments, 1, arguments.length))) {
             new LedgerClient(new Books(ranges)).work(arguments[0]);
@@ -91,18 +91,20 @@ public final class LedgerClient {
         }
     }
 
-    /** Reads need no disk: they keep the hot account's range busy enough to split even where transfers are slow. */
+    /**
+     * Reads balances. Reads need no disk, so they keep the hot range busy enough to split even if transfers are slow.
+     */
     private void look() {
         try {
             books.balance(Books.HOT);
             books.balance(random.nextInt(Books.ACCOUNTS));
         } catch (PaxosException | RangesException e) {
-            System.err.println("a balance cannot be read: " + e);
+            System.err.println("cannot read a balance: " + e);
         }
     }
 
     private static void say(Step step, String teller) {
-        System.out.print(step + " " + teller + "\n"); // in one write, so that a kill leaves no half of a line
+        System.out.print(step + " " + teller + "\n"); // One write, so that a kill cannot leave a partial line.
         System.out.flush();
     }
 }

@@ -11,13 +11,13 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
 
-/** One host of the ledger. It ends with its input, and so with the process that has started it. */
+/** One host of the ledger. It exits when its standard input is closed, so it does not outlive its parent process. */
 public final class LedgerHost {
 
-    /** What it prints each time that it has started. */
+    /** The text that the host prints after each start. */
     static final String SERVES = "the host serves";
 
-    // Far below what a range can do, so that there is something to see within seconds.
+    // The threshold is far below a range's capacity, so that a split happens within seconds.
     private static final int SPLIT_CALLS_PER_SECOND = 25;
     private static final Duration SPLIT_AFTER = Duration.ofSeconds(1);
 
@@ -26,8 +26,8 @@ public final class LedgerHost {
     /**
      * Runs a host.
      *
-     * @param arguments its id, an empty or used directory, and all hosts, {@code 1=host:port} each
-     * @throws IOException if its input cannot be read
+     * @param arguments the host's id, its new or existing data directory, and all hosts as {@code id=host:port}
+     * @throws IOException if standard input cannot be read
      */
     public static void main(String[] arguments) throws IOException {
         PaxosHost.Builder host = PaxosHost.builder()

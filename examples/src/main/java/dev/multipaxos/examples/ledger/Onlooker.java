@@ -17,8 +17,8 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Adds up the accounts by views, asks for the ranges, and prints a line each second. Each of the three has a thread, so
- * that the lines go on while a range has no leader. Thread-safe.
+ * Sums the accounts in views, polls the status of the ranges, and prints a line every second. Each of these tasks has
+ * its own thread, so that the output continues while a range has no leader. Thread-safe.
  */
 final class Onlooker implements AutoCloseable {
     private static final long PAUSE_MILLIS = 400;
@@ -33,7 +33,7 @@ final class Onlooker implements AutoCloseable {
     private volatile long startNanos;
     private volatile List<RangeStatus> ranges = List.of();
     private volatile @Nullable RuntimeException failure;
-    private long printedTransfers; // owned by the thread that prints
+    private long printedTransfers; // Owned by the printing thread.
 
     Onlooker(Ranges client, Books books, Processes processes, PrintWriter out) {
         this.client = client;
@@ -42,7 +42,7 @@ final class Onlooker implements AutoCloseable {
         this.out = out;
     }
 
-    @SuppressWarnings("FutureReturnValueIgnored") // check() tells of their failures
+    @SuppressWarnings("FutureReturnValueIgnored") // check() reports the tasks' failures.
     void start() {
         startNanos = System.nanoTime();
         threads.scheduleWithFixedDelay(() -> attempt(this::addUp), 0, PAUSE_MILLIS, TimeUnit.MILLISECONDS);
@@ -55,7 +55,7 @@ final class Onlooker implements AutoCloseable {
             step.run();
         } catch (PaxosException | RangesException e) {
             if (!threads.isShutdown()) {
-                out.println("       no answer, asking again: " + e.getMessage());
+                out.println("       no response, retrying: " + e.getMessage());
             }
         } catch (RuntimeException e) {
             failure = e;
@@ -105,17 +105,17 @@ final class Onlooker implements AutoCloseable {
         return TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - startNanos);
     }
 
-    /** {@return how many views have added up} */
+    /** {@return the number of views that had the correct total} */
     long views() {
         return views.get();
     }
 
-    /** {@return the ranges as they were a moment ago; none at first} */
+    /** {@return the most recently polled ranges, or an empty list before the first poll} */
     List<RangeStatus> ranges() {
         return ranges;
     }
 
-    /** Throws if a view has not added up. */
+    /** Throws if a view had a wrong total or a task failed unexpectedly. */
     void check() {
         RuntimeException known = failure;
         if (known != null) {

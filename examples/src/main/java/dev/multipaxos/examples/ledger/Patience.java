@@ -7,14 +7,14 @@ import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
-/** Waits for events. Its limit only ends a run that is stuck: a slow machine stays far below it. */
+/** Polls for conditions. The timeout is long enough for a slow machine and serves only to end a run that is stuck. */
 final class Patience {
     private static final Duration LIMIT = Duration.ofMinutes(3);
     private static final long PAUSE_MILLIS = 10;
 
     private final Runnable check;
 
-    /** The check is made all the while, and throws if there is no use in waiting. */
+    /** The check runs before every poll. It throws to abort the wait. */
     Patience(Runnable check) {
         this.check = check;
     }
@@ -23,7 +23,7 @@ final class Patience {
         get(what, () -> Optional.of(hasHappened.getAsBoolean()).filter(Boolean::booleanValue));
     }
 
-    /** Asks until there is an answer, also when the ranges fail to give one. */
+    /** Polls until there is a result, retrying after failed requests. */
     <T> T get(String what, Supplier<Optional<T>> question) throws InterruptedException {
         long startNanos = System.nanoTime();
         String lastFailure = "";
@@ -39,6 +39,6 @@ final class Patience {
             }
             Thread.sleep(PAUSE_MILLIS);
         }
-        throw new Wrong("waited " + LIMIT.toSeconds() + " s in vain for " + what + lastFailure);
+        throw new Wrong("timed out after " + LIMIT.toSeconds() + " s waiting for " + what + lastFailure);
     }
 }

@@ -10,15 +10,18 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.stream.IntStream;
 
-/** The hosts and clients of a ledger, and what they print. Thread-safe; once it is closed it starts nothing. */
+/**
+ * Manages the ledger's host and client processes and reads their output. Thread-safe. Starts no process after it is
+ * closed.
+ */
 final class Processes implements AutoCloseable {
     static final int HOSTS = 5;
 
-    // Many virtual machines share a few cores, and none lives long.
+    // These options suit many short-lived JVMs on a few cores.
     private static final List<String> JAVA_OPTIONS =
             List.of("-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-XX:-UsePerfData", "-Dkv.log=INFO");
 
-    /** A process that should be running, and what it has printed. */
+    /** A process that should be running, and its output. */
     private static final class Running {
         final ServerProcess process;
         final Tail output;
@@ -35,7 +38,7 @@ final class Processes implements AutoCloseable {
     private final List<String> addresses =
             FreePorts.find(HOSTS).stream().map(port -> "127.0.0.1:" + port).toList();
     private final Map<String, Running> running = new LinkedHashMap<>();
-    private final Map<String, Tail> outputs = new LinkedHashMap<>(); // also of those that were killed
+    private final Map<String, Tail> outputs = new LinkedHashMap<>(); // Includes killed processes.
     private final Tally tally = new Tally();
     private int clientsStarted;
     private boolean isClosed;
@@ -48,7 +51,7 @@ final class Processes implements AutoCloseable {
         return addresses;
     }
 
-    /** Starts a host, on the files that it had before. {@return its name} */
+    /** Starts a host on its existing files, if any, and returns its name. */
     synchronized String startHost(int id) {
         String name = host(id);
         List<String> program = new ArrayList<>(List.of(LedgerHost.class.getName(), String.valueOf(id), name));
@@ -60,7 +63,7 @@ final class Processes implements AutoCloseable {
         return "host-" + id;
     }
 
-    /** Starts a client. {@return its name, which none has had before} */
+    /** Starts a client and returns its unique name. */
     synchronized String startClient() {
         String name = "client-" + ++clientsStarted;
         List<String> program = new ArrayList<>(List.of(LedgerClient.class.getName(), name));
@@ -70,7 +73,7 @@ final class Processes implements AutoCloseable {
 
     private String start(String name, List<String> program) {
         if (isClosed) {
-            throw new Wrong("the ledger is ending");
+            throw new Wrong("the ledger is shutting down");
         }
         Path log = directory.resolve(name + ".log");
         ServerProcess process = new ServerProcess(JAVA_OPTIONS, program, directory, log);
@@ -79,7 +82,7 @@ final class Processes implements AutoCloseable {
         return name;
     }
 
-    /** Kills a process with SIGKILL. {@return how many transfers it had open} */
+    /** Kills a process with SIGKILL and returns the number of transfers that it had in flight. */
     synchronized long kill(String name) {
         get(name).process.kill();
         long open = tally(name).open();
@@ -87,14 +90,14 @@ final class Processes implements AutoCloseable {
         return open;
     }
 
-    /** Lets a client finish what it has begun. */
+    /** Stops a client after its current transfers have finished. */
     void stop(String name) {
         ServerProcess process = get(name).process;
-        process.close(); // may take long, and Ctrl-C must not wait for it
+        process.close(); // This may be slow, so do not hold the lock that Ctrl-C needs.
         int code = process.exitCode();
         kill(name);
         if (code != 0) {
-            throw new Wrong(name + " has ended with code " + code + " when it was told to finish");
+            throw new Wrong(name + " exited with code " + code + " during its shutdown");
         }
     }
 
@@ -103,12 +106,12 @@ final class Processes implements AutoCloseable {
         return read(get(host)).serves;
     }
 
-    /** {@return what one client has said so far} */
+    /** {@return the transfers that one client has reported so far} */
     synchronized Tally tally(String client) {
         return read(get(client)).own;
     }
 
-    /** {@return what all clients have said so far, also those that are gone} */
+    /** {@return the transfers that all clients have reported so far, including clients that have exited} */
     synchronized Tally tally() {
         running.values().forEach(this::read);
         return tally;
@@ -125,21 +128,21 @@ final class Processes implements AutoCloseable {
 
     private synchronized Running get(String name) {
         if (isClosed) {
-            throw new Wrong("the ledger is ending");
+            throw new Wrong("the ledger is shutting down");
         }
         return Objects.requireNonNull(running.get(name), name);
     }
 
-    /** Throws if a process has ended that nobody has killed. */
+    /** Throws if a process has exited without being killed. */
     synchronized void check() {
         running.forEach((name, one) -> {
             if (!one.process.isAlive()) {
-                throw new Wrong(name + " has ended by itself, with code " + one.process.exitCode());
+                throw new Wrong(name + " exited unexpectedly with code " + one.process.exitCode());
             }
         });
     }
 
-    /** Kills what still runs. */
+    /** Kills all processes that are still running. */
     @Override
     public synchronized void close() {
         isClosed = true;

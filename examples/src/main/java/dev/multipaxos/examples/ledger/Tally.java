@@ -10,10 +10,10 @@ import java.util.TreeSet;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** What tellers have said of their transfers, and whether their counters in the books agree. Thread-safe. */
+/** Counts the transfers that the tellers report, and compares them with the tellers' stored counters. Thread-safe. */
 final class Tally {
 
-    /** What a teller says: that a transfer has begun, and then one of the others, unless it is killed. */
+    /** A teller's report. BEGUN is followed by one of the outcomes, unless the client is killed. */
     enum Step {
         BEGUN,
         ACKNOWLEDGED,
@@ -25,7 +25,7 @@ final class Tally {
 
     private final Map<String, Map<Step, Long>> tellers = new TreeMap<>();
 
-    /** Takes a line of a client's output; its log is there, too. */
+    /** Parses a line of a client's output. Other lines, such as log messages, are ignored. */
     synchronized void add(String line) {
         Matcher said = LINE.matcher(line);
         if (said.matches()) {
@@ -40,7 +40,7 @@ final class Tally {
                 .sum();
     }
 
-    /** {@return how many transfers have begun and not ended} */
+    /** {@return the number of transfers in flight} */
     synchronized long open() {
         return count(Step.BEGUN) - count(Step.ACKNOWLEDGED) - count(Step.FAILED) - count(Step.UNKNOWN);
     }
@@ -49,7 +49,7 @@ final class Tally {
         return tellers.getOrDefault(teller, Map.of()).getOrDefault(step, 0L);
     }
 
-    /** {@return a line for each teller whose counter lacks an acknowledged transfer, or has one that cannot be} */
+    /** {@return a message for each teller whose stored counter is lower or higher than its reports allow} */
     synchronized List<String> differences(Map<String, Long> counters) {
         Set<String> all = new TreeSet<>(tellers.keySet());
         all.addAll(counters.keySet());

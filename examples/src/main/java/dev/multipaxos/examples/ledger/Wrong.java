@@ -1,6 +1,6 @@
 package dev.multipaxos.examples.ledger;
 
-/** The ledger has found something wrong, or cannot go on. The message is for its user. */
+/** Signals that a check failed or that the ledger cannot continue. The message is shown to the user. */
 final class Wrong extends RuntimeException {
     private static final long serialVersionUID = 1;
 

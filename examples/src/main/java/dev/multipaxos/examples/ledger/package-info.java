@@ -1,4 +1,7 @@
-/** A sorted map with transactions over many groups: the smallest program, and a ledger whose processes are killed. */
+/**
+ * Examples of the transactional sorted map that spans many groups: a minimal program, and a ledger whose processes are
+ * killed.
+ */
 @NullMarked
 package dev.multipaxos.examples.ledger;
 

@@ -7,18 +7,19 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * A queue between processes. Who takes an item has it in hand until he says that it is dealt with. If his client is
- * closed or dies before, the item is the first in the queue again: so it may be dealt with twice, and is never lost.
+ * A queue shared between processes. A consumer that takes an item holds it until it calls {@link #done}. If the
+ * consumer's client is closed or dies first, the item returns to the head of the queue. Delivery is therefore at least
+ * once: an item may be processed twice but is never lost.
  *
- * <p>May be used from any thread.
+ * <p>Thread-safe.
  */
 public final class DistributedQueue {
 
     /**
-     * Something that was taken.
+     * An item that was taken from the queue.
      *
-     * @param number its number, which rises from item to item
-     * @param content what was put in
+     * @param number the item's number, which is higher for later items
+     * @param content the content that was passed to {@link DistributedQueue#put}
      */
     public record Item(long number, String content) {}
 
@@ -26,9 +27,9 @@ public final class DistributedQueue {
     private final String name;
 
     /**
-     * Says which queue.
+     * Creates a handle for a queue.
      *
-     * @param client of a cluster that runs {@link LockService}
+     * @param client a client of a cluster that runs {@link LockService}
      * @param name the queue's name
      */
     public DistributedQueue(PaxosClient<Request, Reply> client, String name) {
@@ -37,24 +38,24 @@ public final class DistributedQueue {
     }
 
     /**
-     * Puts an item at the end.
+     * Appends an item to the queue.
      *
-     * @param content what others get
-     * @return completes with the item's number when it is there
+     * @param content the item's content
+     * @return a future that completes with the item's number once the item is enqueued
      */
     public CompletableFuture<Long> put(String content) {
         return client.propose(new Request(Request.Kind.PUT, name, 0, content)).thenApply(Reply::number);
     }
 
     /**
-     * Takes the first item that nobody has in hand, and waits for one.
+     * Takes the first item that no consumer holds, waiting for one if necessary.
      *
-     * @param patience for how long
-     * @return the item; empty if there was none
-     * @throws InterruptedException if the thread is interrupted; nothing is in hand
-     * @throws java.util.concurrent.CompletionException if the client refuses the call, or is closed
+     * @param patience the maximum time to wait
+     * @return the item, or empty if none became available in time
+     * @throws InterruptedException if the thread is interrupted, in which case no item is held
+     * @throws java.util.concurrent.CompletionException if the client rejects the request or is closed
      */
-    @SuppressWarnings("FutureReturnValueIgnored") // what comes too late is given back by itself
+    @SuppressWarnings("FutureReturnValueIgnored") // A late item is returned asynchronously.
     public Optional<Item> take(Duration patience) throws InterruptedException {
         Patience left = new Patience(patience);
         do {
@@ -64,7 +65,7 @@ public final class DistributedQueue {
                 taken = left.await(asked, Reply.NONE).checked();
             } finally {
                 if (taken.number() == 0) {
-                    asked.thenAccept(this::giveBack); // it may still come, and nobody waits for it
+                    asked.thenAccept(this::giveBack); // Return the item if it arrives after the wait ended.
                 }
             }
             if (taken.number() != 0) {
@@ -88,7 +89,7 @@ public final class DistributedQueue {
         }
     }
 
-    @SuppressWarnings("FutureReturnValueIgnored") // if the call fails, the session ends, and gives it back
+    @SuppressWarnings("FutureReturnValueIgnored") // If this fails, the session's end returns the item.
     private void giveBack(Reply late) {
         if (late.number() > 0) {
             client.propose(Request.of(Request.Kind.RETURN, name, late.number()), Place.OPEN);
@@ -96,11 +97,11 @@ public final class DistributedQueue {
     }
 
     /**
-     * Says that an item is dealt with.
+     * Acknowledges that an item has been processed.
      *
-     * @param item what {@link #take} gave
-     * @return completes with whether it was in hand until then; false: the session had ended, and somebody else gets
-     *     the item, too
+     * @param item an item that {@link #take} returned
+     * @return a future that completes with true if the item was still held, or with false if the session had ended and
+     *     the item is redelivered
      */
     public CompletableFuture<Boolean> done(Item item) {
         return client.propose(Request.of(Request.Kind.REMOVE, name, item.number()), Place.OPEN)

@@ -6,23 +6,23 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A lock that one holder has at a time, on whatever machine. Those who wait get it in the order in which they came. It
- * is free again when it is released, when its holder's client is closed, or has been silent for a minute.
+ * A distributed lock with one holder at a time. Waiters acquire it in arrival order. The lock becomes free when the
+ * holder releases it, or when the holder's client is closed or has been silent for a minute.
  *
- * <p>A holder that was suspended may not know yet that it has lost the lock. So whatever the lock protects must
- * remember the highest {@link #token} that it has seen, and refuse lower ones.
+ * <p>A suspended holder may not know yet that it has lost the lock. The protected resource must therefore remember the
+ * highest fencing {@link #token} that it has seen, and reject lower ones.
  *
- * <p>Not reentrant, and not thread-safe: each thread that wants the lock makes its own.
+ * <p>Neither reentrant nor thread-safe: each thread needs its own instance.
  */
 public final class InterProcessMutex {
     private final PaxosClient<Request, Reply> client;
     private final String name;
-    private @Nullable Place place; // null: it is not held
+    private @Nullable Place place; // Null while the lock is not held.
 
     /**
-     * Says which lock.
+     * Creates a handle for a lock.
      *
-     * @param client of a cluster that runs {@link LockService}; others may use it, too
+     * @param client a client of a cluster that runs {@link LockService}; it may be shared
      * @param name the lock's name
      */
     public InterProcessMutex(PaxosClient<Request, Reply> client, String name) {
@@ -31,13 +31,13 @@ public final class InterProcessMutex {
     }
 
     /**
-     * Waits for the lock.
+     * Waits to acquire the lock.
      *
-     * @param patience for how long
-     * @return whether it is held now
-     * @throws IllegalStateException if this one holds it already
-     * @throws InterruptedException if the thread is interrupted; the lock is not held
-     * @throws java.util.concurrent.CompletionException if the client refuses the call, or is closed
+     * @param patience the maximum time to wait
+     * @return whether the lock was acquired
+     * @throws IllegalStateException if this instance already holds the lock
+     * @throws InterruptedException if the thread is interrupted, in which case the lock is not held
+     * @throws java.util.concurrent.CompletionException if the client rejects the request or is closed
      */
     public boolean acquire(Duration patience) throws InterruptedException {
         if (place != null) {
@@ -56,20 +56,19 @@ public final class InterProcessMutex {
                     next.close();
                 }
             }
-        } while (!left.isOver()); // else the session has ended while it waited
+        } while (!left.isOver()); // Retry if the session ended during the wait.
         return false;
     }
 
-    /** {@return whether it is held, as far as this process has heard} */
+    /** {@return whether the lock is held, as far as this process knows} */
     public boolean isHeld() {
         return place != null && place.isFirst();
     }
 
     /**
-     * Tells who came later.
+     * Returns the fencing token.
      *
-     * @return a number that is higher than that of every earlier holder; 0 if the lock is lost, as far as this process
-     *     has heard
+     * @return a number that is higher than every earlier holder's, or 0 if this process knows that it has lost the lock
      * @throws IllegalStateException if the lock was not acquired
      */
     public long token() {
@@ -77,10 +76,10 @@ public final class InterProcessMutex {
     }
 
     /**
-     * Releases the lock, without waiting.
+     * Releases the lock without blocking.
      *
-     * @return completes with whether it was held until then; false: the session had ended, and somebody else may have
-     *     had the lock since
+     * @return a future that completes with true if the lock was still held, or with false if the session had ended and
+     *     another client may have held the lock since
      * @throws IllegalStateException if the lock was not acquired
      */
     public CompletableFuture<Boolean> release() {

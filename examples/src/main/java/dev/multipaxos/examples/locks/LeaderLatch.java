@@ -4,11 +4,12 @@ import dev.multipaxos.transport.netty.PaxosClient;
 import java.time.Duration;
 
 /**
- * Has one of several processes lead. Each makes one of these and keeps it; when the leader closes its own, or dies, the
- * next one leads. Who has lost the lead without having died, being suspended for instance, gets in line again.
+ * Elects a leader among several processes. Each process creates a latch and keeps it open. When the leader closes its
+ * latch or dies, the next process in line becomes the leader. A process that loses leadership but is still alive, for
+ * example after being suspended, rejoins the line.
  *
- * <p>May be used from any thread. As with {@link InterProcessMutex}, an old leader may not know yet that there is a new
- * one: give {@link #token} to whatever the leader changes.
+ * <p>Thread-safe. As with {@link InterProcessMutex}, a former leader may not know yet that it has been replaced, so
+ * pass the fencing {@link #token} to every resource that the leader changes.
  */
 public final class LeaderLatch implements AutoCloseable {
     private final PaxosClient<Request, Reply> client;
@@ -17,10 +18,10 @@ public final class LeaderLatch implements AutoCloseable {
     private boolean closed;
 
     /**
-     * Gets in line.
+     * Joins the election.
      *
-     * @param client of a cluster that runs {@link LockService}
-     * @param name what is to be led
+     * @param client a client of a cluster that runs {@link LockService}
+     * @param name the election's name
      */
     public LeaderLatch(PaxosClient<Request, Reply> client, String name) {
         this.client = client;
@@ -29,7 +30,7 @@ public final class LeaderLatch implements AutoCloseable {
         follow(place);
     }
 
-    @SuppressWarnings("FutureReturnValueIgnored") // it goes on by itself
+    @SuppressWarnings("FutureReturnValueIgnored") // The callback runs asynchronously.
     private void follow(Place present) {
         present.gone().thenRun(this::enterAgain);
     }
@@ -42,18 +43,18 @@ public final class LeaderLatch implements AutoCloseable {
         }
     }
 
-    /** {@return whether this process leads, as far as it has heard} */
+    /** {@return whether this process is the leader, as far as it knows} */
     public boolean hasLeadership() {
         return place.isFirst();
     }
 
     /**
-     * Waits until this process leads.
+     * Waits until this process is the leader.
      *
-     * @param patience for how long
-     * @return whether it does
-     * @throws InterruptedException if the thread is interrupted; it stays in line
-     * @throws java.util.concurrent.CompletionException if the client refuses the call, or is closed
+     * @param patience the maximum time to wait
+     * @return whether this process became the leader
+     * @throws InterruptedException if the thread is interrupted, in which case the process stays in line
+     * @throws java.util.concurrent.CompletionException if the client rejects the request or is closed
      */
     public boolean await(Duration patience) throws InterruptedException {
         Patience left = new Patience(patience);
@@ -66,16 +67,16 @@ public final class LeaderLatch implements AutoCloseable {
     }
 
     /**
-     * Tells which leader came later.
+     * Returns the fencing token.
      *
-     * @return a number that is higher than that of every earlier leader; 0 while this process does not lead, as far as
-     *     it has heard
+     * @return a number that is higher than every earlier leader's, or 0 unless this process is the leader as far as it
+     *     knows
      */
     public long token() {
         return place.number();
     }
 
-    /** Leads no more, or waits no more. Does not wait; the client stays open. */
+    /** Gives up leadership or leaves the line, without blocking. The client stays open. */
     @Override
     public synchronized void close() {
         if (!closed) {

@@ -14,22 +14,23 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lines of clients, and queues of items. Whoever is first in a line holds the lock, or leads. Places in lines, and
- * items in hand, belong to a client's session. When that ends the place goes, and the item is there for others again.
+ * A state machine with waiting lines of clients and queues of items. The first client in a line holds the lock or is
+ * the leader. A place in a line, or a taken item, belongs to a client's session. When the session ends, its places are
+ * removed and its items become available again.
  *
- * <p>All numbers come from one counter. So a place has a higher number than everybody who held the same lock before: it
- * fences.
+ * <p>All numbers come from one counter. A lock holder's number is therefore higher than that of every earlier holder,
+ * and serves as a fencing token.
  */
 public final class LockService implements StateMachine<Request, Reply> {
 
     private static final long NOBODY = 0;
 
-    /** A place in a line, which has no item; or an item in a queue, which somebody may have in hand. */
+    /** Either a place in a line, whose item is null, or an item in a queue, which a session may hold. */
     private record Entry(@Nullable String item, long session) {}
 
     private final SortedMap<String, SortedMap<Long, Entry>> entries =
-            new TreeMap<>(); // by name and number; none is empty
-    private long last; // the highest number that was given
+            new TreeMap<>(); // Keyed by name, then number. No inner map is empty.
+    private long last; // The highest number assigned so far.
 
     @Override
     public Reply apply(Context at, Request request) {
@@ -48,13 +49,13 @@ public final class LockService implements StateMachine<Request, Reply> {
     public Reply query(Request request) {
         SortedMap<Long, Entry> all = all(request);
         return switch (request.kind()) {
-            case SERVED -> Reply.of(all.isEmpty() ? last + 1 : all.firstKey()); // so it never falls
+            case SERVED -> Reply.of(all.isEmpty() ? last + 1 : all.firstKey()); // This never decreases.
             case NEXT -> Reply.of(free(all));
             default -> throw new IllegalArgumentException(request.kind() + " is a command, and no query");
         };
     }
 
-    /** What happens to one lock concerns nobody who waits for another. */
+    /** Uses the name as the topic, so that a change to one lock does not affect the watches on other locks. */
     @Override
     public String topic(Request request) {
         return request.name();
@@ -97,14 +98,16 @@ public final class LockService implements StateMachine<Request, Reply> {
                 .orElse(0);
     }
 
-    /** Removes what the session has, or leaves it to another; answers 0 if the session does not have it (any more). */
+    /**
+     * Removes the session's entry, or reassigns it to {@code next}. Returns 0 if the session does not own the entry.
+     */
     private Reply replace(Request request, long session, @Nullable Long next) {
         SortedMap<Long, Entry> all = all(request);
         Entry present = all.get(request.number());
         if (session == NOBODY || present == null || present.session() != session) {
             return Reply.NONE;
         }
-        if (next == null || present.item() == null) { // nobody can take over a place
+        if (next == null || present.item() == null) { // A place in a line cannot be reassigned.
             all.remove(request.number());
         } else {
             all.put(request.number(), new Entry(present.item(), next));

@@ -7,7 +7,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
-/** How long a caller waits, for several things together. */
+/** A deadline that several consecutive waits share. */
 final class Patience {
     private final long untilNanos;
 
@@ -20,10 +20,10 @@ final class Patience {
     }
 
     /**
-     * Waits for something.
+     * Waits for a future until the deadline.
      *
-     * @return what it came to; {@code otherwise} if the patience is over before
-     * @throws CompletionException if it failed; with the cause
+     * @return the future's result, or {@code otherwise} if the deadline passes first
+     * @throws CompletionException if the future failed, with that failure as its cause
      */
     <T> T await(CompletableFuture<T> future, T otherwise) throws InterruptedException {
         try {

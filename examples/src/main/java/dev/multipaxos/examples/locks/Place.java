@@ -7,23 +7,23 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * A place in a line, for as long as the client's session lasts. All calls stay open until they are answered: a place of
- * which the client does not know would hold up everybody behind it.
+ * A place in a waiting line, which lasts as long as the client's session. Its requests effectively never time out,
+ * because a place that the client does not know about would block all later waiters.
  */
-@SuppressWarnings("FutureReturnValueIgnored") // what fails here ends with the session
+@SuppressWarnings("FutureReturnValueIgnored") // After a failure, the session's end removes the place.
 final class Place implements AutoCloseable {
 
-    /** As good as for ever: the client ends its calls when it is closed, and its session with them. */
+    /** An effectively infinite timeout. Closing the client ends its pending requests and its session. */
     static final Duration OPEN = Duration.ofDays(365);
 
     private final PaxosClient<Request, Reply> client;
     private final String name;
     private final CompletableFuture<Long> number;
-    private final CompletableFuture<Boolean> turn = new CompletableFuture<>(); // false: the place went before
+    private final CompletableFuture<Boolean> turn = new CompletableFuture<>(); // False if the place was lost.
     private final CompletableFuture<Void> gone = new CompletableFuture<>();
     private final Watch watch;
 
-    /** Gets in line. */
+    /** Joins the line. */
     Place(PaxosClient<Request, Reply> client, String name) {
         this.client = client;
         this.name = name;
@@ -48,7 +48,7 @@ final class Place implements AutoCloseable {
     }
 
     private void fail(Throwable failure) {
-        if (failure instanceof PaxosException.SessionExpired) { // and the place, if there was one, with it
+        if (failure instanceof PaxosException.SessionExpired) { // Any place was removed with the session.
             turn.complete(false);
             gone.complete(null);
         } else {
@@ -57,27 +57,27 @@ final class Place implements AutoCloseable {
         }
     }
 
-    /** {@return completes when it is the first; with false if it went before} */
+    /** {@return a future that completes with true when this place is first, or with false if it is lost before that} */
     CompletableFuture<Boolean> turn() {
         return turn;
     }
 
-    /** {@return completes when the session has ended, as far as the client hears} */
+    /** {@return a future that completes when the client learns that the session has ended} */
     CompletableFuture<Void> gone() {
         return gone;
     }
 
-    /** {@return whether it is the first, as far as the client has heard} */
+    /** {@return whether this place is first in line, as far as the client knows} */
     boolean isFirst() {
         return !turn.isCompletedExceptionally() && turn.getNow(false) && !gone.isDone();
     }
 
-    /** {@return its number while it {@link #isFirst}; else 0} */
+    /** {@return this place's number while it {@link #isFirst}, or 0 otherwise} */
     long number() {
         return isFirst() ? number.join() : 0;
     }
 
-    /** Gives it up. {@return completes with whether it was there until then} */
+    /** Leaves the line. The returned future completes with whether the place still existed. */
     CompletableFuture<Boolean> leave() {
         watch.close();
         return number.thenCompose(own -> client.propose(Request.of(Request.Kind.REMOVE, name, own), OPEN))
@@ -86,6 +86,6 @@ final class Place implements AutoCloseable {
 
     @Override
     public void close() {
-        leave(); // goes on by itself
+        leave(); // Completes asynchronously.
     }
 }

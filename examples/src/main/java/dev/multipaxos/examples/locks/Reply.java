@@ -6,31 +6,31 @@ import dev.multipaxos.Codec;
 import java.nio.ByteBuffer;
 
 /**
- * What the {@link LockService} answers.
+ * A response of the {@link LockService}.
  *
- * @param number of a place or an item; 0 if there is none (any more)
- * @param item what was taken from a queue; else empty
+ * @param number the number of a place or an item, or 0 if there is none
+ * @param item the item that was taken from a queue, or an empty string
  */
 public record Reply(long number, String item) {
 
-    /** Some member still runs a version of the library that could not tell when the client has gone. */
+    /** Indicates that a member still runs a library version that cannot detect the end of a client's session. */
     static final Reply NOT_YET = new Reply(-1, "");
 
     static final Reply NONE = new Reply(0, "");
 
-    /** How replies become bytes. */
+    /** The codec for replies. */
     public static final Codec<Reply> CODEC = Codec.of(Reply::encode, Reply::decode);
 
     static Reply of(long number) {
         return new Reply(number, "");
     }
 
-    /** {@return this, if it may be relied on} */
+    /** {@return this reply, after checking that the cluster supports sessions} */
     Reply checked() {
         if (equals(NOT_YET)) {
             throw new IllegalStateException(
-                    "a member of the lock service runs a version of the library that cannot tell"
-                            + " when a client has gone: update all members first");
+                    "a member of the lock service runs a library version that cannot detect the end of a"
+                            + " client's session: update all members first");
         }
         return this;
     }

@@ -7,37 +7,37 @@ import java.nio.ByteBuffer;
 import java.util.List;
 
 /**
- * What a client asks of the {@link LockService}.
+ * A request to the {@link LockService}.
  *
- * @param kind what to do
- * @param name of the line or queue, such as {@code lock/printer}
- * @param number of a place or an item; 0 where none is meant
- * @param item what is put into a queue; else empty
+ * @param kind the operation
+ * @param name the name of the line or queue, such as {@code lock/printer}
+ * @param number the number of a place or an item, or 0 if the operation needs none
+ * @param item the item to put into a queue, or an empty string
  */
 public record Request(Kind kind, String name, long number, String item) {
 
-    /** What can be asked. New kinds go to the end: their places are in the log. */
+    /** The operations. Add new ones at the end, because their ordinals are stored in the log. */
     public enum Kind {
-        /** Get a place at the end of a line. */
+        /** Joins the end of a line. */
         ENTER,
-        /** Put an item into a queue. */
+        /** Puts an item into a queue. */
         PUT,
-        /** Take the first item that nobody has in hand. */
+        /** Takes the first item that no session holds. */
         TAKE,
-        /** Give a place up, or say that an item in hand is dealt with. */
+        /** Leaves a line, or acknowledges a taken item. */
         REMOVE,
-        /** Leave an item in hand to somebody else. */
+        /** Returns a taken item to the queue. */
         RETURN,
-        /** A query: whose turn is it in a line? */
+        /** Queries which place is first in a line. */
         SERVED,
-        /** A query: which item would be taken from a queue? */
+        /** Queries which item would be taken from a queue next. */
         NEXT
     }
 
     private static final List<Kind> KINDS = List.of(Kind.values());
     private static final int HEAD_BYTES = 1 + Long.BYTES + Integer.BYTES;
 
-    /** How requests become bytes. */
+    /** The codec for requests. */
     public static final Codec<Request> CODEC = Codec.of(Request::encode, Request::decode);
 
     static Request of(Kind kind, String name) {

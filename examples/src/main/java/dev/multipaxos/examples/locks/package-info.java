@@ -1,4 +1,4 @@
-/** Locks, the election of a leader, and a queue, for programs on many machines; {@code docs/guide/locks.md}. */
+/** Distributed locks, leader election and a queue. See {@code docs/guide/locks.md}. */
 @NullMarked
 package dev.multipaxos.examples.locks;
 
