@@ -23,7 +23,7 @@ final class CheckedMachine<C, R extends @Nullable Object> implements StateMachin
 
     private static final int TRIALS = 32; // test a snapshot after one in this many slots
     private static final int SMALL_BYTES = 1_024; // states up to this size are compared after every slot and query
-    private static final int COMPARED = 16; // larger states are compared one time in this many
+    private static final int COMPARED = 16; // Larger states are compared once in this many slots or queries.
 
     private final GuardedWorkload<C, R> workload;
     private final Precedents<C, R> precedents;
@@ -34,7 +34,7 @@ final class CheckedMachine<C, R extends @Nullable Object> implements StateMachin
     private StateMachine<C, R> inner;
     private final @Nullable CheckedStore store; // null if the state machine is not durable
     private @Nullable StateMachine<C, R> copy; // if durable: the copy that ran in the last snapshot test
-    private long openedAt; // the slot in its store at open; 0 if none or not durable
+    private long openedAt; // the slot that the store held at open; 0 if none or not durable
     private @Nullable SnapshotTrial<C, R> trial; // the snapshot test in progress
     private long restoredAt; // the slot of the snapshot that the state was restored from, or 0
     private long slot;
@@ -67,7 +67,7 @@ final class CheckedMachine<C, R extends @Nullable Object> implements StateMachin
 
     /** {@return a description of the owning node, for messages} */
     private String who() {
-        return "node " + node + (life == 1 ? "" : " in its life " + life)
+        return "node " + node + (life == 1 ? "" : " in incarnation " + life)
                 + (restoredAt == 0 ? "" : " (restored from its snapshot of slot " + restoredAt + ")")
                 + (openedAt <= 0 || restoredAt > 0 ? "" : " (its store held slot " + openedAt + ")");
     }
@@ -154,8 +154,8 @@ final class CheckedMachine<C, R extends @Nullable Object> implements StateMachin
     }
 
     /**
-     * Ends a snapshot test. A non-durable state machine is replaced by the restored one. A durable one is not, because
-     * the restored one has a different store.
+     * Ends a snapshot test. A non-durable state machine is replaced by the restored copy. A durable state machine is
+     * not replaced, because the copy has a different store.
      */
     private void finish(SnapshotTrial<C, R> over) {
         if (store == null && !(inner instanceof Detached)) {
@@ -202,7 +202,7 @@ final class CheckedMachine<C, R extends @Nullable Object> implements StateMachin
 
     @Override
     public void restore(InputStream in) {
-        throw new UnsupportedOperationException("of which slot?");
+        throw new UnsupportedOperationException("restoring requires the snapshot's slot");
     }
 
     /** Restores the state from a snapshot of the given slot. */
@@ -241,7 +241,7 @@ final class CheckedMachine<C, R extends @Nullable Object> implements StateMachin
         long opened = own.open(entries);
         becomes(Math.max(0, opened));
         openedAt = slot;
-        mustBeAsBehind("its store says that it holds slot " + slot);
+        mustBeAsBehind("its store reports slot " + slot);
         return opened;
     }
 
@@ -250,7 +250,7 @@ final class CheckedMachine<C, R extends @Nullable Object> implements StateMachin
         own.install(snapshotSlot, entries, in);
         becomes(snapshotSlot);
         restoredAt = snapshotSlot;
-        mustBeAsBehind("`install` has set it to a snapshot of slot " + slot);
+        mustBeAsBehind("`install` has installed a snapshot of slot " + slot);
     }
 
     private void mustBeAsBehind(String why) {

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 /** One run of a workload's durable state machine, checked against the contract of {@link DurableStateMachine}. */
 final class CheckedStore {
 
-    private static final int REMEMBERED = 16; // a power loss can roll back to one in this many slots
+    private static final int REMEMBERED = 16; // One in this many slots is saved as a rollback point for a power loss.
 
     private final GuardedWorkload<?, ?> workload;
     private final DurableStateMachine<?, ?> machine;
@@ -48,9 +48,9 @@ final class CheckedStore {
         check(
                 durable >= slot
                         ? null
-                        : "`open` returned " + slot + ", and `durableSlot` says " + durable
-                                + " behind it: what a start goes on from must be durable first, since the node may note"
-                                + " that it needs nothing before");
+                        : "`open` returned " + slot + ", but `durableSlot` then returned " + durable
+                                + ": the state that `open` reports must be durable, because the node may"
+                                + " record that it no longer needs the earlier log");
         found.forEach(entries);
         return slot;
     }
@@ -89,8 +89,8 @@ final class CheckedStore {
         check(
                 durableSlot() >= slot
                         ? null
-                        : "when `install` of a snapshot of slot " + slot + " has returned, `durableSlot` says "
-                                + machine.durableSlot() + ": it must be durable by then");
+                        : "after `install` of a snapshot of slot " + slot + ", `durableSlot` returned "
+                                + machine.durableSlot() + ": the snapshot must be durable when `install` returns");
     }
 
     /** Simulates a power loss while the state machine is running. */

@@ -63,7 +63,7 @@ final class Clients {
         if (!simulation.isCalm()) {
             planCall();
             if (random.nextInt(32) == 0) {
-                mustBeInTime(); // checking on every call would be too often
+                mustBeInTime(); // Checking on every call would be too expensive.
             }
             SimulatedNode node =
                     simulation.nodes().get(random.nextInt(simulation.nodes().size()));
@@ -82,8 +82,8 @@ final class Clients {
         for (Open call : open()) {
             Checks.check(
                     simulation.now() <= call.dueMicros || simulation.now() - call.node.stillUntil() <= GRACE_MICROS,
-                    () -> "calls: call " + call.id + " at node " + call.node.id() + " is open "
-                            + (simulation.now() - call.dueMicros) / 1_000 + " ms after it must have ended");
+                    () -> "calls: call " + call.id + " at node " + call.node.id() + " is still pending "
+                            + (simulation.now() - call.dueMicros) / 1_000 + " ms after it should have completed");
         }
     }
 
@@ -165,7 +165,7 @@ final class Clients {
             }
             return null;
         });
-        // the node's clock may be slow
+        // Allow twice the deadline, because the node's clock may be slow.
         long dueMicros = simulation.now() + 2 * deadline.toNanos() / 1_000 + GRACE_MICROS;
         calls.add(new Open(node, life, id, dueMicros, ended));
     }

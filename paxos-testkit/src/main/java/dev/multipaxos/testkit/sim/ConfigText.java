@@ -15,8 +15,9 @@ import java.util.stream.Collectors;
 /** The text form of a {@link SimulationConfig}. It contains no shell metacharacters. */
 final class ConfigText {
 
-    private static final String POSSIBLE = "possible are nodes=3 or nodes=3..5 (1 to " + SimulationConfig.SIZE_MAX
-            + "), faults=LOSS+KILL, faults=-LOSS-KILL, faults=none, faults=all, force=LOSS, without=LOSS, skip=1+4..9, commands=100, unbounded=8, newcomers=4";
+    private static final String POSSIBLE = "valid settings are nodes=3 or nodes=3..5 (1 to " + SimulationConfig.SIZE_MAX
+            + "), faults=LOSS+KILL, faults=-LOSS-KILL, faults=none, faults=all, force=LOSS, without=LOSS,"
+            + " skip=1+4..9, commands=100, unbounded=8, newcomers=4";
 
     private static final String DEFAULT = "default";
     private static final String NONE = "none";
@@ -37,7 +38,7 @@ final class ConfigText {
             int equals = setting.indexOf('=');
             if (equals < 0 || !seen.add(setting.substring(0, equals))) {
                 throw new IllegalArgumentException(
-                        "'" + setting + "' " + (equals < 0 ? "has no '='" : "is said twice") + "; " + POSSIBLE);
+                        "'" + setting + "' " + (equals < 0 ? "has no '='" : "is given twice") + "; " + POSSIBLE);
             }
             config = with(config, setting.substring(0, equals), setting.substring(equals + 1));
         }
@@ -57,11 +58,11 @@ final class ConfigText {
             case "commands" -> config.withCommandsMax(number(key, value));
             case "unbounded" -> config.withUnboundedEvery((int) Math.min(number(key, value), Integer.MAX_VALUE));
             case "newcomers" -> config.withNewcomers((int) Math.min(number(key, value), Integer.MAX_VALUE));
-            default -> throw new IllegalArgumentException("unknown '" + key + "'; " + POSSIBLE);
+            default -> throw new IllegalArgumentException("unknown setting '" + key + "'; " + POSSIBLE);
         };
     }
 
-    /** {@code A+B}: these; {@code -A-B}: all but these. */
+    /** Parses a set of faults. {@code A+B} selects these faults, and {@code -A-B} selects all others. */
     private static Set<Fault> drawable(String value) {
         if (value.equals(ALL)) {
             return EnumSet.allOf(Fault.class);
@@ -82,7 +83,8 @@ final class ConfigText {
                 faults.add(Fault.valueOf(name.toUpperCase(Locale.ROOT)));
             } catch (IllegalArgumentException e) {
                 throw new IllegalArgumentException(
-                        "no fault is named '" + name + "'; there are " + names(Arrays.asList(Fault.values()), " "), e);
+                        "no fault is named '" + name + "'; the faults are " + names(Arrays.asList(Fault.values()), " "),
+                        e);
             }
         }
         return faults;
@@ -99,7 +101,7 @@ final class ConfigText {
         return strikes;
     }
 
-    /** {@code a} or {@code a..b}, from 1 on. */
+    /** Parses {@code a} or {@code a..b}, where {@code a} is at least 1. */
     private static long[] range(String key, String value, long most) {
         int dots = value.indexOf("..");
         long from = number(key, dots < 0 ? value : value.substring(0, dots));
@@ -113,7 +115,7 @@ final class ConfigText {
 
     private static long number(String key, String value) {
         if (!value.matches("[0-9]{1,18}")) {
-            throw new IllegalArgumentException(key + ": '" + value + "' is no number; " + POSSIBLE);
+            throw new IllegalArgumentException(key + ": '" + value + "' is not a number; " + POSSIBLE);
         }
         return Long.parseLong(value);
     }

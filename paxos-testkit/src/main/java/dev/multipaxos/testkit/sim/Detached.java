@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class Detached<C, R extends @Nullable Object> implements StateMachine<C, R>, StateMachineWrapper {
 
-    private static final String WHO = "a copy that belongs to no node";
+    private static final String WHO = "a standalone copy of the state machine";
     private static final int READS_MAX = 8; // bounds the reads of a snapshot before the injected crash
 
     private final GuardedWorkload<C, R> workload;
@@ -177,8 +177,7 @@ final class Detached<C, R extends @Nullable Object> implements StateMachine<C, R
     private void startAgain() {
         store.end(false);
         if (!(workload.machine(files.next(0, ++lives)) instanceof DurableStateMachine<C, R> next)) {
-            throw workload.found(
-                    "workload: stateMachine(…) gives state machines with a store, and others without", null);
+            throw workload.found("workload: stateMachine(…) returns both durable and non-durable state machines", null);
         }
         machine = next;
         store = store();
@@ -187,7 +186,7 @@ final class Detached<C, R extends @Nullable Object> implements StateMachine<C, R
 
     @Override
     public void restore(InputStream in) {
-        throw new UnsupportedOperationException("of which slot?");
+        throw new UnsupportedOperationException("restoring requires the snapshot's slot");
     }
 
     /** Closes the state machine and deletes its files. */

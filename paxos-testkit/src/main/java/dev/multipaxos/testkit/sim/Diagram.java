@@ -181,7 +181,7 @@ final class Diagram {
     private void sayQuiet() {
         if (quiet > 0) {
             y += THIN_ROW;
-            behind.text("quiet", "start", LEFT + 4, y + 3, "⋯ " + quiet + " messages that say nothing new");
+            behind.text("quiet", "start", LEFT + 4, y + 3, "⋯ " + quiet + " repeated messages");
             quiet = 0;
             event = -1;
         }
@@ -361,7 +361,7 @@ final class Diagram {
             {"reject", "■ rejection"},
             {"crash-text", "✕ crash, lost"},
             {"lead-text", "┃ leads"},
-            {"quiet", "▮ • force · - - again · v1a2: a value · ≤9: chosen up to 9"}
+            {"quiet", "▮ • fsync · - - duplicate · v1a2: a value · ≤9: chosen up to 9"}
         };
         for (String[] entry : words) {
             page.text(entry[0], "start", x, y, entry[1]);

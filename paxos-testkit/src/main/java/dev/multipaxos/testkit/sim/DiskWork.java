@@ -29,13 +29,19 @@ final class DiskWork {
             work.run();
             return true;
         } catch (StorageException | SimulatedDisk.PowerLost e) {
-            fails(e, Situation.STOPPED_BY_DISK, "the storage of node " + node.id() + " fails by itself");
+            fails(
+                    e,
+                    Situation.STOPPED_BY_DISK,
+                    "the storage of node " + node.id() + " fails without an injected fault");
             return false;
         } catch (LifeEnded e) {
-            fails(e, Situation.STOPPED_BY_DISK, "the power does not fail at node " + node.id());
+            fails(e, Situation.STOPPED_BY_DISK, "unexpected power loss at node " + node.id());
             return false;
-        } catch (UncheckedIOException e) { // the state machine is being restored from data that the disk fails to keep
-            fails(e, Situation.STOPPED_BY_DISK, "the storage of node " + node.id() + " fails by itself");
+        } catch (UncheckedIOException e) { // The disk failed while the state machine was being restored.
+            fails(
+                    e,
+                    Situation.STOPPED_BY_DISK,
+                    "the storage of node " + node.id() + " fails without an injected fault");
             return false;
         }
     }
@@ -64,7 +70,10 @@ final class DiskWork {
         return endures(step, () -> node.note(Step.Kind.NOTE, () -> "cannot read what it scrubs"));
     }
 
-    /** A node restarts after an I/O failure and must be replaced after corruption. Any other failure is a violation. */
+    /**
+     * Handles a disk failure. A node restarts after an I/O failure and must be replaced after corruption. Any other
+     * failure is a violation.
+     */
     void fails(Throwable e, Situation situation, String otherwise) {
         boolean lost = disk.isFound(e);
         node.isLost(lost);

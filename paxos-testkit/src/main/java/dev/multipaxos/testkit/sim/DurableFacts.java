@@ -23,7 +23,7 @@ final class DurableFacts {
     private final int node;
     private final List<JournalMatch.Appended> appended = new ArrayList<>(); // oldest first
     private int durable; // the number of those records that were synced
-    private int first; // the first record found at the last start; earlier ones were obsolete
+    private int first; // The index of the first record found at the last start. Earlier records were obsolete.
     private long position;
     private final TreeMap<Long, Integer> durableAt =
             new TreeMap<>(); // The number of durable records, by journal position.
@@ -38,11 +38,11 @@ final class DurableFacts {
     private long installed; // the highest snapshot slot that the journal records as installed
     private long trimmedUpTo; // the durable trim point
     private long trimsUpTo; // the requested trim point, which may be higher
-    private int restated; // records before this index that touch no slot were rewritten
+    private int restated; // Records before this index that belong to no slot were rewritten.
     private final Map<Integer, Pinned> pinned =
             new TreeMap<>(); // The latest run of each peer that the journal records.
     private final BitSet valued = new BitSet(); // by slot: the journal has a value, or had one in this run
-    private final List<Ballot> votes = new ArrayList<>(); // the last one for each slot, from slot 1 on
+    private final List<Ballot> votes = new ArrayList<>(); // the ballot of the last vote in each slot, from slot 1
 
     DurableFacts(int node) {
         this.node = node;
@@ -86,14 +86,14 @@ final class DurableFacts {
 
     /**
      * Called before the node records that a snapshot up to this slot is installed. The snapshot must be on disk now, or
-     * have been when this was first recorded. It may be corrupted before the record is durable, and the record can
-     * still be recovered if its fsync was in flight when the power failed.
+     * must have been on disk when the install was first recorded. The snapshot may be corrupted before the record is
+     * durable, and the record can still be recovered if its fsync was in flight when the power failed.
      */
     void saysInstalled(long slot) {
         check(
                 slot <= installed || snapshots.covers(slot),
                 () -> "durable before said: node " + node + " writes that a snapshot of slot " + slot
-                        + " is installed, its disk has as a snapshot " + snapshots);
+                        + " is installed; snapshot on disk: " + snapshots);
     }
 
     /** {@return the records that became durable just now} */
@@ -111,8 +111,9 @@ final class DurableFacts {
         check(
                 match.holds(durable),
                 () -> "recovery: node " + node + " finds " + found.size() + " records, but appended " + appended.size()
-                        + " and forced " + durable + ", of which those up to slot " + trimsUpTo + ", and "
-                        + restated + " that touch none, are obsolete: " + JournalMatch.difference(found, appended));
+                        + " and synced " + durable + "; records up to slot " + trimsUpTo
+                        + ", and slotless records before index " + restated + ", are obsolete: "
+                        + JournalMatch.difference(found, appended));
         first = match.first();
         lost = appended.size() - match.end();
         keptUnforced = match.end() - durable;
@@ -165,7 +166,9 @@ final class DurableFacts {
 
     /** Records the logical end of the journal, which must never decrease. */
     void position(long now) {
-        check(now >= position, () -> "the journal of node " + node + " ends at " + now + ", before " + position);
+        check(
+                now >= position,
+                () -> "the journal of node " + node + " has shrunk to position " + now + " from " + position);
         position = now;
         durableAt.put(now, durable);
     }
@@ -182,12 +185,13 @@ final class DurableFacts {
         return snapshots;
     }
 
-    /** Notes that records up to this slot may be removed, as may those below this position that touch no slot. */
+    /**
+     * Notes that records up to this slot may be removed, as may records before this position that belong to no slot.
+     */
     void trims(long upTo, long restatedFrom) {
         check(
                 snapshots.covers(upTo),
-                () -> "trimming: node " + node + " trims up to slot " + upTo + ", its disk has as a snapshot "
-                        + snapshots);
+                () -> "trimming: node " + node + " trims up to slot " + upTo + "; snapshot on disk: " + snapshots);
         trimsUpTo = Math.max(trimsUpTo, upTo);
         Map.Entry<Long, Integer> at = durableAt.floorEntry(restatedFrom);
         restated = Math.max(restated, at == null ? 0 : at.getValue());
@@ -203,7 +207,7 @@ final class DurableFacts {
         check(
                 trimmedUpTo <= upTo && upTo <= trimsUpTo,
                 () -> "trimming: node " + node + " was trimmed up to slot " + trimmedUpTo
-                        + (trimsUpTo > trimmedUpTo ? ", or " + trimsUpTo : "") + ", its disk says " + upTo);
+                        + (trimsUpTo > trimmedUpTo ? ", or " + trimsUpTo : "") + ", but its storage reports " + upTo);
         trimmedUpTo = upTo;
     }
 
@@ -254,7 +258,9 @@ final class DurableFacts {
                 () -> "trimming: node " + node.id() + " starts with " + node.replica() + ", but has trimmed up to slot "
                         + trimmedUpTo());
         if (wasToldOfDamage()) {
-            check(node.disk().isDamaged(), () -> "recovery: node " + node.id() + " finds damage where there is none");
+            check(
+                    node.disk().isDamaged(),
+                    () -> "recovery: node " + node.id() + " reports corruption, but none was injected");
             node.disk().isToldOf();
         }
         if (wasTrimmed()) {

@@ -61,18 +61,20 @@ final class FailureReport {
                 | at event | %8$d |
                 | replay | `%9$s --trace` |
 
-                ## What the smaller run drew
+                ## Random choices of the shrunk run
 
                 %10$s
 
-                ## What happened
+                ## Message diagram
 
                 ![the last messages](%11$s.svg)
 
-                ## The last %12$d steps of the smaller run
+                ## The last %12$d steps of the shrunk run
 
-                Event number, simulated time, what. A value is named by its hash. `▲` starts, `✕` crashes, `■` stops, `‖` stands still,
-                `◦` begins a force, `•` has forced, `?` campaigns, `★` leads, `☆` steps down, `✓` executes, `»` is asked.
+                Each line shows the event number, the simulated time and the step. A value is named by its hash.
+                `▲` starts, `✕` crashes, `■` stops, `‖` is paused,
+                `◦` begins an fsync, `•` completes an fsync,
+                `?` campaigns, `★` leads, `☆` steps down, `✓` executes, `»` completes a call.
 
                 ```
                 %13$s

@@ -9,7 +9,7 @@ public enum Fault {
     LOSS,
     /** Messages arrive twice, the second time perhaps much later. */
     DUPLICATION,
-    /** A message may take a hundred times as long as the one sent after it. */
+    /** Messages are reordered: a message may take a hundred times as long as the next one. */
     REORDERING,
     /** Bytes of a message are corrupted in transit, and the frame checksum detects it. */
     FLIPPED_BYTES,
@@ -26,8 +26,8 @@ public enum Fault {
     /** Messages of one type to one node are held back and arrive several elections late. */
     LATE_MESSAGES,
     /**
-     * The leader is paused during an election and, after it resumes, learns of no higher ballot for a while. Another
-     * node loses contact with the later leaders and communicates with the old one.
+     * The leader is paused while another leader is elected. After it resumes, it learns of no higher ballot for a
+     * while. Another node loses contact with the later leaders and communicates with the old leader.
      */
     LEADER_UNTOLD,
     /** The leader is paused while its leases are valid or being granted. The other nodes may restart immediately. */
@@ -93,11 +93,20 @@ public enum Fault {
     WITNESS,
     /** Members have zones, and quorums count zones. This is not a failure. */
     ZONES,
-    /** A member or a joining node is started on the store of another cluster, ahead or behind: the start must fail. */
+    /**
+     * A member or a joining node is started on the store of another cluster, whose log is longer or shorter. The start
+     * must fail.
+     */
     FOREIGN_STORE,
-    /** A directory of another cluster that was bootstrapped alike, ahead or behind, connects: it must be refused. */
+    /**
+     * A node connects with the data directory of another cluster that has the same bootstrap configuration and a longer
+     * or shorter log. It must be rejected.
+     */
     FOREIGN_DIRECTORY,
-    /** A joining node of an earlier version claims and offers the state of another cluster: no node may accept it. */
+    /**
+     * A joining node of an earlier version announces and offers the state of another cluster. No node may accept that
+     * state.
+     */
     FOREIGN_JOINER;
 
     /** {@return whether this fault introduces the state of another cluster} */

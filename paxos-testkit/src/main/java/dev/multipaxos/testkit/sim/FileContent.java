@@ -25,7 +25,7 @@ final class FileContent {
         }
     }
 
-    /** The actual content of the disk at a position where the page cache shows something else. */
+    /** The actual content of the disk at a position where the page cache shows different data. */
     @SuppressWarnings("ArrayRecordComponent") // never compared
     private record Hidden(int position, byte[] bytes) {}
 
@@ -136,7 +136,7 @@ final class FileContent {
         return journal;
     }
 
-    /** {@return whether these bytes are a part of a batch} */
+    /** {@return whether these bytes are part of a journal batch} */
     boolean isBatch(byte[] bytes) {
         return journal && !isZero(bytes);
     }

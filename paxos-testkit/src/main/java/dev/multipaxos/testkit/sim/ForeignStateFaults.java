@@ -27,7 +27,7 @@ import java.util.List;
 import java.util.SplittableRandom;
 
 /**
- * Confronts a running cluster with the state of another one that was bootstrapped with the same configuration. The
+ * Exposes a running cluster to the state of another cluster that was bootstrapped with the same configuration. The
  * other cluster's log is shorter or longer than that of the targeted node.
  */
 final class ForeignStateFaults {
@@ -103,7 +103,10 @@ final class ForeignStateFaults {
                 + " starts on the store of another cluster, at slot " + log.size());
     }
 
-    /** Connects the directory of a member or of a joining node. It has met no peer, so only its log identifies it. */
+    /**
+     * Connects a node that uses the other cluster's data directory, as a member or a joining node. The directory has
+     * met no peer, so only its log identifies the cluster.
+     */
     private void connectDirectory(SimulatedNode node, IsolatedNode other, List<Value> log, SplittableRandom random) {
         int id = 1 + random.nextInt(joinerId);
         if (id == node.id() || !node.machine().hasOpenedSession()) {
@@ -137,7 +140,7 @@ final class ForeignStateFaults {
         files.append(1, RecordCodec.kind(record), slot, slot, 0, 0, RecordCodec.head(record), RecordCodec.body(record));
     }
 
-    /** Connects a joining node of a version that does not verify its store, and so is admitted. */
+    /** Connects a joining node of an earlier version, which does not verify its store and is therefore admitted. */
     private void connectJoiner(SimulatedNode node, List<Value> log, SplittableRandom random) {
         Bytes founding = node.foundingRecord();
         long cluster = FoundingRecordCodec.clusterId(founding);
@@ -176,7 +179,10 @@ final class ForeignStateFaults {
         }
     }
 
-    /** The checks of agreement, validity and liveness fail if the node trusts any of these messages. */
+    /**
+     * Sends the node a message from the foreign joiner. The checks of agreement, validity and liveness fail if the node
+     * trusts it.
+     */
     private void claim(SimulatedNode node, Envelope envelope, long progress, SplittableRandom random) {
         long next = node.replica().chosenUpTo() + 1;
         if (random.nextInt(3) == 0) {
@@ -200,7 +206,7 @@ final class ForeignStateFaults {
                 known == 0
                         || simulation.nodes().stream()
                                 .anyMatch(member -> member.facts().lastVoted() >= known),
-                () -> "foreign state: " + node + " believes that slot " + known
-                        + " is chosen, and no member has voted for it");
+                () -> "foreign state: " + node + " considers slot " + known
+                        + " chosen, but no member has voted for it");
     }
 }

@@ -112,8 +112,8 @@ final class GuardedWorkload<C, R extends @Nullable Object> {
         int max = workload.commandBytesMax();
         check(
                 encoded.length() <= max,
-                () -> "codec: " + command + " is encoded to " + encoded.length()
-                        + " bytes; commandBytesMax() says that no command has more than " + max);
+                () -> "codec: " + command + " is encoded to " + encoded.length() + " bytes, but commandBytesMax() is "
+                        + max);
         checkDecodes(commands, command, encoded);
         return encoded;
     }
@@ -145,13 +145,13 @@ final class GuardedWorkload<C, R extends @Nullable Object> {
 
     private <T extends @Nullable Object> void checkDecodes(Codec<T> codec, T value, Bytes encoded) {
         T decoded = guard(
-                () -> "codec: " + value + " is encoded to " + encoded + ", but decoding that",
+                () -> "codec: " + value + " is encoded to " + encoded + ", but decoding these bytes",
                 () -> codec.decode(encoded));
         Bytes again = encoded(codec, decoded);
         check(
                 again.equals(encoded),
-                () -> "codec: " + value + " is encoded to " + encoded + ", that is decoded to " + decoded
-                        + ", and that is encoded to " + again);
+                () -> "codec: " + value + " is encoded to " + encoded + ", which is decoded to " + decoded
+                        + ", which is encoded to " + again);
     }
 
     // ---- state machines
@@ -254,6 +254,6 @@ final class GuardedWorkload<C, R extends @Nullable Object> {
     /** {@return a description of where two snapshots differ} */
     static String difference(Bytes one, Bytes other) {
         int at = Arrays.mismatch(one.toArray(), other.toArray());
-        return one.length() + " bytes and " + other.length() + ", equal up to byte " + at;
+        return one.length() + " and " + other.length() + " bytes, equal up to byte " + at;
     }
 }

@@ -45,7 +45,7 @@ final class IsolatedNode {
     /**
      * Starts the node and stops it again.
      *
-     * @param upgrades how often the limits were raised
+     * @param upgrades the number of times that the limits were raised
      * @return the handshake that the node would have sent
      * @throws IOException if the node does not start
      */

@@ -6,8 +6,9 @@ import java.util.List;
 import java.util.function.IntPredicate;
 
 /**
- * Matches the records found at a start against those appended. They must form an ordered run. Only obsolete records may
- * be missing at the front, and only records that the storage reports as lost may be missing in between.
+ * Matches the records found at a start against the appended records. They must form a contiguous sequence. Only
+ * obsolete records may be missing at the front, and only records that the storage reports as lost may be missing in
+ * between.
  */
 final class JournalMatch {
 
@@ -17,7 +18,7 @@ final class JournalMatch {
     /** A record as it was passed to the storage. */
     record Appended(int kind, long slotFrom, long slotTo, Bytes bytes) implements Found {}
 
-    /** A gap of lost records, which touched at most these slots and promised no higher ballot. */
+    /** A gap of lost records. They covered at most these slots and promised no ballot higher than {@code promised}. */
     record Gap(long slotFrom, long slotTo, Ballot promised) implements Found {
         boolean covers(Appended record) {
             return record.slotTo == 0 || (slotFrom <= record.slotFrom && record.slotTo <= slotTo);
@@ -28,7 +29,7 @@ final class JournalMatch {
     private final IntPredicate obsolete; // by the record's index
     private final List<Found> found;
     private int first; // the index of the first appended record that was found
-    private int end; // the index after the last one
+    private int end; // the index after the last record that was found
 
     JournalMatch(List<Appended> appended, IntPredicate obsolete, List<Found> found) {
         this.appended = appended;
@@ -103,8 +104,8 @@ final class JournalMatch {
         while (at < Math.min(found.size(), appended.size()) && found.get(at).equals(appended.get(at))) {
             at++;
         }
-        return gaps + " gaps; record " + at + " is " + (at < found.size() ? found.get(at) : "not there")
-                + ", appended was " + (at < appended.size() ? appended.get(at) : "nothing");
+        return gaps + " gaps; record " + at + " is " + (at < found.size() ? found.get(at) : "missing")
+                + ", but the appended record is " + (at < appended.size() ? appended.get(at) : "missing");
     }
 
     /** {@return the index of the first record that is still there; those before were obsolete} */

@@ -6,15 +6,15 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The fields of the library that keep something while nothing is under way, as {@link Leftovers} needs to know. Times
- * and places in a log never return to zero, so what is named like one is not listed.
+ * The fields of the library that may be non-zero or non-empty in an idle node, and that {@link Leftovers} therefore
+ * ignores. Times and log positions never return to zero, so fields with such a name suffix need not be listed.
  */
 final class Lasting {
 
     private static final Set<String> ENDINGS = Set.of("Nanos", "Millis", "Until", "UpTo", "Slot", "Position", "Id");
 
     private static final String FIELDS = """
-            # places in the log and in the journal, and how far somebody has got there
+            # positions and progress in the log and in the journal
             core.Compaction owedFrom
             core.Learner executed handedOut
             core.Proposer resendBelow slotIn
@@ -37,7 +37,7 @@ final class Lasting {
             storage.GroupMarks *
             storage.SlotIndex *
             storage.Trimmer keepBytes
-            # threads, sizes, and what is kept to be used again
+            # threads, sizes, and resources that are kept for reuse
             PaxosNode$Builder *
             runtime.NodeThreads applications jobs
             transport.netty.Callbacks made
@@ -52,7 +52,7 @@ final class Lasting {
             storage.Reserve size smallFileBytes
             storage.SpaceGauge *
             storage.Spares *
-            # the disk is read again and again
+            # the scrubber, which reads the disk continuously
             storage.Scrubber *
             storage.SegmentScan *
             storage.SegmentScrub *
@@ -65,7 +65,7 @@ final class Lasting {
             runtime.snapshot.SnapshotRetry failures
             transport.netty.Complaints said unsaid
             transport.netty.PeerLink failures
-            # clocks, and what counts down to the next time
+            # clocks and countdowns
             core.Compaction countdown
             core.Election *
             core.Fetch *
@@ -82,7 +82,7 @@ final class Lasting {
             runtime.loop.OutageDetector *
             runtime.loop.SessionGrace outageEndNanos pending
             runtime.snapshot.Throttle room
-            # who the others are, and what they said of themselves
+            # known peers and the state that they reported
             core.Configuration sets
             runtime.Leadership leader
             runtime.MemberFrames sender
@@ -109,7 +109,7 @@ final class Lasting {
             transport.netty.NettyTransport peers
             transport.netty.ServerLink cluster node
             transport.netty.Servers known leadersInTurn seeds troubles turn
-            # what is counted from the start on
+            # cumulative counters
             runtime.calls.Callbacks taken
             transport.netty.Callbacks taken
             transport.netty.CommandCalls openingFrame
@@ -119,15 +119,15 @@ final class Lasting {
             runtime.loop.Mailbox draining dropped shares
             runtime.loop.Mailbox$Share draining
             runtime.execution.Applier waitingMax
-            # what members that are away or lag may still ask for
+            # data that offline or lagging members may still request
             core.ReplicatedLog *
             runtime.snapshot.SnapshotSender sendings
             runtime.snapshot.SnapshotSender$Sending sent
             runtime.copies.Copies agreed rounds
             runtime.copies.Copies$Round *
-            # an interval of the log that is under way
+            # the current digest interval of the log
             runtime.execution.Intervals *
-            # sessions, which end by log time
+            # sessions, which expire by log time
             runtime.execution.Execution answerBytes sessionCount
             runtime.session.Session *
             runtime.session.Sessions answerBytes
@@ -147,10 +147,10 @@ final class Lasting {
     }
 
     /**
-     * Says whether a field may be left with something in it.
+     * Returns whether a field may be non-zero or non-empty in an idle node.
      *
-     * @param type its type, without what all names begin with
-     * @param field its own name
+     * @param type the name of the declaring class, without the common package prefix
+     * @param field the name of the field
      */
     static boolean may(String type, String field) {
         return ENDINGS.stream().anyMatch(field::endsWith)

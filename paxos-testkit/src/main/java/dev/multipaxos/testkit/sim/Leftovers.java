@@ -129,7 +129,7 @@ final class Leftovers {
         try {
             return place.field().get(owner);
         } catch (IllegalAccessException e) {
-            throw new IllegalStateException(place + " was made accessible", e);
+            throw new IllegalStateException(place + " is not accessible despite setAccessible", e);
         }
     }
 

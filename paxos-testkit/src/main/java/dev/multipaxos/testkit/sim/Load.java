@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
 final class Load<C, R extends @Nullable Object> {
 
     private static final int HEAD_BYTES = 12;
-    // per partition, such as a register; a longer search is inconclusive
+    // The step limit per partition, such as a register. A search that exceeds it is inconclusive.
     private static final long SEARCH_STEPS_MAX = 100_000;
 
     private final GuardedWorkload<C, R> workload;

@@ -29,7 +29,7 @@ final class MemberChanges {
     private final Swarm swarm;
     private final Witness witness;
     private final List<MembershipChange> open = new ArrayList<>();
-    private Bytes founded = Bytes.EMPTY; // no node joins before this is known
+    private Bytes founded = Bytes.EMPTY; // the bootstrap configuration; no node joins before it is known
     private long lastId;
     private long cancelledMicros;
 

@@ -16,12 +16,12 @@ final class MessageText {
 
     private MessageText() {}
 
-    /** {@return the kind, the ballot, the slots} */
+    /** {@return a short description with the message type, the ballot and the first slots} */
     static String brief(Message message) {
         return text(message, SHORT_ENTRIES);
     }
 
-    /** {@return everything but the bytes of the values} */
+    /** {@return a full description, which omits only the bytes of the values} */
     static String full(Message message) {
         return text(message, Integer.MAX_VALUE);
     }

@@ -32,12 +32,12 @@ final class ObservedMachine implements StateMachine<Bytes, Bytes>, StateMachineW
     private final Witness witness;
     private final Observer observer;
     private final Consumer<Throwable> found;
-    private final int paddingBytes; // of a snapshot
+    private final int paddingBytes; // the padding added to each snapshot
     private long slot;
-    private int index; // of the next command of the slot that the machine runs
+    private int index; // the index in this slot of the next command that the machine runs
     private int ended; // completed commands of any kind in this slot
     private long hash;
-    private boolean restored; // in this incarnation
+    private boolean restored; // whether a snapshot was restored in this incarnation
     private boolean applied; // whether the last command ran, instead of being deduplicated
     private boolean openedSession;
     private final boolean usesEvents;
@@ -97,8 +97,8 @@ final class ObservedMachine implements StateMachine<Bytes, Bytes>, StateMachineW
         Instant due = machine.nextTimer();
         Checks.check(
                 !fired && index == 0 && due != null && !due.isAfter(at.logTime()),
-                () -> "timers: at node " + node + " the one that is due at " + due + " fires at " + at.logTime()
-                        + ", in slot " + slot + (fired ? ", once more" : "") + ", before command " + index);
+                () -> "timers: at node " + node + " the timer due at " + due + " fires at " + at.logTime()
+                        + ", in slot " + slot + (fired ? ", for the second time" : "") + ", before command " + index);
         fired = true;
         hash = Simulation.mix(hash, slot, at.logTime().toEpochMilli());
         machine.onTimer(at);
@@ -115,7 +115,8 @@ final class ObservedMachine implements StateMachine<Bytes, Bytes>, StateMachineW
     public OptionalLong digest(Context at) {
         Checks.check(
                 at.slot() == slot - 1,
-                () -> "digests: at node " + node + " behind slot " + at.slot() + ", in slot " + slot);
+                () -> "digests: node " + node + " computes the digest after slot " + at.slot() + " while in slot "
+                        + slot);
         return machine.digest(at);
     }
 
@@ -220,7 +221,7 @@ final class ObservedMachine implements StateMachine<Bytes, Bytes>, StateMachineW
     void install(CheckedStore store, List<DurableStateMachine.Entry> entries, InputStream in) throws IOException {
         State state = State.read(in);
         machine.install(store, state.slot, entries, in);
-        witness.restored(node, state.slot, state.hash); // only now, because the install may be interrupted
+        witness.restored(node, state.slot, state.hash); // Report it only now, because the install may be interrupted.
         becomes(state);
     }
 
@@ -252,7 +253,8 @@ final class ObservedMachine implements StateMachine<Bytes, Bytes>, StateMachineW
             int paddingBytes = in.readInt();
             Checks.check(
                     Arrays.equals(in.readNBytes(paddingBytes), state.padding(paddingBytes)),
-                    () -> "snapshots: one of slot " + state.slot + " is not what was written");
+                    () -> "snapshots: the snapshot of slot " + state.slot
+                            + " differs from the bytes that were written");
             return state;
         }
 

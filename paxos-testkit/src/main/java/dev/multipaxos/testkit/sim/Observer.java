@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Observes a run from outside. It counts the {@link Situation}s reached and, if tracing is on, keeps the last {@link
- * Step}s. It changes nothing, and leaves all checks to the {@link Witness}.
+ * Step}s. It does not affect the run, and leaves all checks to the {@link Witness}.
  */
 final class Observer {
 
@@ -26,11 +26,11 @@ final class Observer {
         boolean leads;
         int inFlight;
         long clearedUpTo;
-        long readRound; // the last round that it started
+        long readRound; // the last read round that the node started
         // A slot whose contents the node lost; 0 if there is none, and negative before its first turn.
         long unknown = -1;
         boolean rebuilds;
-        boolean installed; // a peer's snapshot, in this incarnation
+        boolean installed; // whether it installed a peer's snapshot in this incarnation
 
         @Nullable
         Message taken; // the message handled in this turn
@@ -383,7 +383,7 @@ final class Observer {
         seen[node] = new Seen();
     }
 
-    // ---- the rest ----
+    // ---- journal records ----
 
     void appended(Record record) {
         if (record instanceof Record.Chosen) {

@@ -6,7 +6,7 @@ import dev.multipaxos.core.Value;
 
 /**
  * Checks that a new leader does not count the time before its election against sessions: if log time jumps over an
- * outage, the leader must have renewed them first. One instance watches one run of one node.
+ * outage, the leader must have renewed the sessions first. Each instance watches one incarnation of one node.
  */
 final class OutageCheck {
     /** A failover of five seconds needs no renewal, and the wall clock may then jump by another five. */
@@ -17,7 +17,7 @@ final class OutageCheck {
     private final long timeoutMillis;
     private Ballot ballot = Ballot.ZERO;
     private long campaignNanos;
-    private boolean renewed; // at this ballot
+    private boolean renewed; // whether the leader has renewed the sessions at this ballot
 
     OutageCheck(int node, SessionRulebook sessions, long timeoutMillis) {
         this.node = node;
@@ -34,9 +34,9 @@ final class OutageCheck {
     }
 
     /**
-     * Checks a batch that this node has stamped itself.
+     * Checks a batch that this node has timestamped itself.
      *
-     * @param renews whether it begins with a keep-alive
+     * @param renews whether the batch begins with a keep-alive
      * @param executed the last slot that this node has executed
      */
     void onNewBatch(Message.Accept accept, Value.Batch batch, boolean renews, long executed, long nowNanos) {

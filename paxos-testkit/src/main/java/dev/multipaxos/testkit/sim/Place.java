@@ -44,6 +44,6 @@ public final class Place {
 
     @Override
     public String toString() {
-        return node == 0 ? "no node's" : "node " + node + ", life " + life;
+        return node == 0 ? "standalone" : "node " + node + ", incarnation " + life;
     }
 }

@@ -47,7 +47,7 @@ final class Places {
             root = all;
             return Files.createDirectory(all.resolve(String.valueOf(++made)));
         } catch (IOException e) {
-            throw new UncheckedIOException("no place for a simulated state machine: " + e, e);
+            throw new UncheckedIOException("cannot create a directory for a simulated state machine: " + e, e);
         }
     }
 
@@ -93,11 +93,11 @@ final class Places {
             }
             Files.deleteIfExists(directory);
         } catch (IOException | UncheckedIOException e) { // a file may still be open
-            LOG.warn("a simulated state machine's directory is left over: {}", e.toString());
+            LOG.warn("cannot delete the directory of a simulated state machine: {}", e.toString());
         }
     }
 
-    /** Releases everything at the end of the simulation. Failures here do not affect its result. */
+    /** Releases all resources at the end of the simulation. Failures here do not affect its result. */
     void end() {
         for (AutoCloseable each : open) {
             try {

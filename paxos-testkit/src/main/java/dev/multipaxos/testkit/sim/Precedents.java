@@ -56,13 +56,13 @@ final class Precedents<C, R extends @Nullable Object> {
         }
         workload.check(
                 first.bytes.equals(encoded),
-                () -> "determinism: slot " + slot + ", " + command + ": " + first.who + " answered "
-                        + workload.answer(first.bytes) + ", " + who.get() + " answered " + answer
+                () -> "determinism: slot " + slot + ", " + command + ": " + first.who + " returned "
+                        + workload.answer(first.bytes) + ", " + who.get() + " returned " + answer
                         + hint(first.who + who.get()));
     }
 
     /**
-     * Checks the state after a slot against the first one recorded.
+     * Checks the state after a slot against the first state recorded for that slot.
      *
      * @param state the snapshot after the slot
      * @param comparedAt the last slot after which the state matched
@@ -78,9 +78,9 @@ final class Precedents<C, R extends @Nullable Object> {
         workload.check(
                 first.bytes.equals(state),
                 () -> "determinism: after slot " + slot + " the snapshots of " + first.who + " and " + who.get()
-                        + " differ, though the answers were equal: "
-                        + GuardedWorkload.difference(first.bytes, state) + "; executed since slot " + comparedAt
-                        + ", when the latter was as it should be: " + named(since) + hint(first.who + who.get()));
+                        + " differ, although the results were equal: " + GuardedWorkload.difference(first.bytes, state)
+                        + "; commands executed since the last match at slot " + comparedAt + ": " + named(since)
+                        + hint(first.who + who.get()));
     }
 
     /**
@@ -99,13 +99,13 @@ final class Precedents<C, R extends @Nullable Object> {
         }
         workload.check(
                 first.bytes.equals(state),
-                () -> "store: " + who.get() + ": " + why + ", but its state is not that of " + first.who
-                        + " behind slot " + slot + ": " + GuardedWorkload.difference(first.bytes, state)
-                        + ". What a slot changes, its number and the library's entries must be stored together, and"
-                        + " `install` must leave nothing of what was there");
+                () -> "store: " + who.get() + ": " + why + ", but its state differs from that of " + first.who
+                        + " after slot " + slot + ": " + GuardedWorkload.difference(first.bytes, state)
+                        + ". A slot's changes, its number and the library's entries must be stored"
+                        + " atomically, and `install` must replace all previous content");
     }
 
-    /** Checks the digest after a slot against the first one recorded. */
+    /** Checks the digest after a slot against the first digest recorded for that slot. */
     void digested(long slot, OptionalLong digest, Supplier<String> who) {
         if (digest.isEmpty()) {
             return;
@@ -113,19 +113,19 @@ final class Precedents<C, R extends @Nullable Object> {
         Digested first = digests.putIfAbsent(slot, new Digested(who.get(), digest.getAsLong()));
         workload.check(
                 first == null || first.digest == digest.getAsLong(),
-                () -> "digest: after slot " + slot + " that of " + first + " and that of "
+                () -> "digest: after slot " + slot + " the digests of " + first + " and "
                         + new Digested(who.get(), digest.getAsLong())
-                        + " differ, though the answers were equal; perhaps it"
-                        + " depends on an order, an identity or a clock");
+                        + " differ, although the results were equal; the digest may depend on iteration"
+                        + " order, object identity or a clock");
     }
 
     private static String hint(String who) {
         return who.contains("restored")
-                ? "; perhaps `snapshot` leaves something out, `restore` does not replace everything, or `apply`"
-                        + " uses a clock or random numbers"
+                ? "; perhaps `snapshot` omits some state, `restore` does not replace all state, or"
+                        + " `apply` uses a clock or random numbers"
                 : who.contains("its store held")
-                        ? "; perhaps a transaction does not hold all that its slots have changed, or holds a part of the"
-                                + " next one; or `apply` uses a clock or random numbers"
+                        ? "; perhaps a transaction lacks some changes of its slots or includes part"
+                                + " of the next slot, or `apply` uses a clock or random numbers"
                         : "";
     }
 

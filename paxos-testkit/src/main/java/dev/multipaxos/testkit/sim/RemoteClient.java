@@ -30,7 +30,7 @@ final class RemoteClient {
     /** A pending command. */
     private static final class Open {
         final Load.Call call;
-        int submissions; // excluding refused ones
+        int submissions; // the number of submissions, excluding rejected ones
 
         Open(Load.Call call) {
             this.call = call;
@@ -45,16 +45,16 @@ final class RemoteClient {
 
     private SimulatedNode server;
     private int serverLife;
-    private long connection; // 0: none
-    private long frame; // the last one sent
+    private long connection; // 0 if not connected
+    private long frame; // the id of the last frame sent
     private long heardAt;
 
-    private boolean commandServed; // since the cluster was healed
+    private boolean commandServed; // whether a command has succeeded since the cluster was healed
     private boolean queryServed;
 
-    private long session; // 0: none
+    private long session; // 0 if there is no session
     private long nonce;
-    private long openedAt; // when it last requested a session
+    private long openedAt; // when the client last requested a session
     private long nextSequence = 1;
     private final TreeMap<Long, Open> open = new TreeMap<>(); // by sequence
     private final Map<Long, List<Open>> submitted = new HashMap<>(); // by frame
@@ -90,7 +90,7 @@ final class RemoteClient {
         } else if (simulation.now() - heardAt > patienceMicros()) {
             connect(simulation.node(1 + random.nextInt(swarm.nodes())));
         } else if (session == 0) {
-            // with too many sessions, each evicts another
+            // After healing, wait between requests: if there are too many sessions, each new session evicts another.
             if (!calm || simulation.now() - openedAt > patienceMicros()) {
                 openSession();
             }
@@ -232,7 +232,7 @@ final class RemoteClient {
                         < Math.min(OPEN_MAX, swarm.sessions().window())) {
             Load.Call call = simulation.load().command(name);
             witness.asked(call.id(), call.command());
-            // outside the window if any command is pending
+            // Occasionally skip ahead, which puts the command outside the window if any command is pending.
             nextSequence += random.nextInt(100) == 0 ? swarm.sessions().window() : 0;
             Open command = new Open(call);
             open.put(nextSequence, command);
@@ -251,7 +251,7 @@ final class RemoteClient {
         try {
             message = ClientCodec.decode(bytes);
         } catch (WireException e) {
-            throw new AssertionError("codec: what a member said to a client cannot be decoded", e);
+            throw new AssertionError("codec: a member's response to a client cannot be decoded", e);
         }
         if (message instanceof ClientMessage.Results results) {
             simulation.observer().at(server.id(), Step.Kind.CALL, () -> "tells client " + name + ": " + results);

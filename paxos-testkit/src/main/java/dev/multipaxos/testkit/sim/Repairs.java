@@ -49,7 +49,10 @@ final class Repairs {
         node.start();
     }
 
-    /** {@return the nodes with intact disks; any of their subsets that covers every quorum holds all chosen values} */
+    /**
+     * {@return the nodes with intact disks} Any subset of them that is large enough for every quorum holds all chosen
+     * values.
+     */
     List<SimulatedNode> sound() {
         return List.copyOf(sound);
     }

@@ -25,9 +25,10 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The rules of sessions once more ({@code docs/internals/protocol.md} §10), written for being plain: what becomes of each command is
- * worked out when the first node has executed it, since the sizes of the answers before it matter, and whatever a node makes of it
- * is compared. All nodes doing the same wrong thing would otherwise look right.
+ * A deliberately simple reference model of the session rules ({@code docs/internals/protocol.md} §10). It computes the
+ * expected outcome of each command when the first node executes it, because the outcome depends on the sizes of earlier
+ * results. Every node's outcome is compared with the model. Without the model, a bug that affects all nodes equally
+ * would go unnoticed.
  */
 final class SessionRulebook {
 
@@ -35,16 +36,19 @@ final class SessionRulebook {
     private static final int ANSWER_OVERHEAD_BYTES = 64;
     private static final long GRACE_MARKER_MIN = 1L << 62;
 
-    /** How a command must end; {@code fresh} if the state machine runs it now, and its answer is not known. */
+    /**
+     * The expected outcome of a command. {@code fresh} means that the state machine runs the command now, so the result
+     * is not known in advance.
+     */
     private static final class Due {
         final Command command;
         final Status status;
         final boolean fresh;
 
-        final @Nullable Due first; // a repeat gets the answer of this one
+        final @Nullable Due first; // for a duplicate: the original, whose result it must receive
 
         @Nullable
-        Bytes answer; // null until the first node has it from its state machine
+        Bytes answer; // null until the first node's state machine has returned it
 
         Due(Command command, Status status, @Nullable Bytes answer) {
             this.command = command;
@@ -69,12 +73,12 @@ final class SessionRulebook {
 
     private static final class Session {
         long usedAtMillis;
-        long usedAsNumber; // of all uses
+        long usedAsNumber; // the position of its last use among the uses of all sessions
         long floor = 1;
         final TreeMap<Long, Due> executed = new TreeMap<>(); // from the floor on, by sequence
 
         @Nullable
-        Entry entry; // what is said of it by now; null if it has changed since
+        Entry entry; // a cached immutable copy; null if the session has changed since
 
         long answerBytes() {
             long bytes = 0;
@@ -99,21 +103,24 @@ final class SessionRulebook {
         }
     }
 
-    /** A session, as it was behind some slot. */
+    /** The state of a session after a slot. */
     private record Entry(
             long id, long usedAtMillis, long usedAsNumber, long floor, List<Map.Entry<Long, Due>> executed) {}
 
-    /** A slot: its time, its commands, what has become of those that were executed, and the sessions behind it. */
+    /**
+     * The model of one slot: its log time, its commands, the outcomes of the commands executed so far, and the sessions
+     * after the slot.
+     */
     private static final class Page {
         final long logTimeMillis;
         final List<Command> commands;
         final List<Due> due = new ArrayList<>();
 
         @Nullable
-        List<Entry> sessions; // the one that was used last at the end; null while the slot may go on
+        List<Entry> sessions; // Ordered with the most recently used last. Null while the slot may be incomplete.
 
         long nextId;
-        final List<Long> ended = new ArrayList<>(); // sessions, in that order
+        final List<Long> ended = new ArrayList<>(); // the sessions that ended in this slot, in order
 
         Page(long logTimeMillis, List<Command> commands, long firstId) {
             this.logTimeMillis = logTimeMillis;
@@ -124,8 +131,8 @@ final class SessionRulebook {
 
     private final SessionRules rules;
     private final List<Value> values = new ArrayList<>(); // from slot 1 on
-    private final List<Page> pages = new ArrayList<>(); // of those that somebody has begun to execute
-    private final Map<Long, Session> sessions = new TreeMap<>(); // behind the last command that was executed
+    private final List<Page> pages = new ArrayList<>(); // the slots that at least one node has begun to execute
+    private final Map<Long, Session> sessions = new TreeMap<>(); // the sessions after the last executed command
     private final Set<Long> graced = new HashSet<>(); // sessions that a leader has renewed after an outage
     private long logTimeMillis;
     private long uses;
@@ -134,12 +141,12 @@ final class SessionRulebook {
         this.rules = rules;
     }
 
-    /** The next slot is known to be chosen. */
+    /** Records the value of the next chosen slot. */
     void chosen(Value value) {
         values.add(value);
     }
 
-    /** A slot that a node executes, or has executed. */
+    /** Returns the model of a slot that a node is executing or has executed. */
     private Page page(long slot) {
         while (pages.size() < slot) {
             if (!pages.isEmpty()) {
@@ -158,7 +165,7 @@ final class SessionRulebook {
                 Commands.forEach(batch.commands(), commands::add);
                 commands.removeIf(command -> command.kind() == Command.Kind.RAISE); // it belongs to no session
             } catch (WireException e) {
-                throw new AssertionError("validity: these are no commands: " + value, e);
+                throw new AssertionError("validity: the batch cannot be decoded into commands: " + value, e);
             }
             commands.stream()
                     .filter(command -> command.kind() != Command.Kind.OPEN)
@@ -179,7 +186,7 @@ final class SessionRulebook {
         return page;
     }
 
-    /** The sessions behind a slot, of which every command must have been executed. */
+    /** Returns the sessions after a slot. All commands of the slot must have been executed. */
     private List<Entry> behind(long slot) {
         Page page = page(slot);
         List<Entry> known = page.sessions;
@@ -197,7 +204,7 @@ final class SessionRulebook {
         return behind;
     }
 
-    /** What must become of a command of a slot; null if the slot has no such command. */
+    /** Returns the expected outcome of a command in a slot, or null if the slot has no such command. */
     private @Nullable Due due(Page page, int index) {
         if (index == page.due.size() && index < page.commands.size()) {
             Command command = page.commands.get(index);
@@ -206,7 +213,10 @@ final class SessionRulebook {
         return index < page.due.size() ? page.due.get(index) : null;
     }
 
-    /** While the answers are too many bytes the session with most of them goes, of several the one with the lowest id. */
+    /**
+     * While the cached results exceed the byte limit, evicts the session with the most bytes. A tie goes to the lowest
+     * id.
+     */
     private void evict(Page page) {
         while (sessions.values().stream().mapToLong(Session::answerBytes).sum() > rules.answerBytesMax()) {
             long greediest = 0;
@@ -224,7 +234,7 @@ final class SessionRulebook {
 
     private void use(@Nullable Session session) {
         if (session != null) {
-            session.entry = null; // whatever changes a session uses it
+            session.entry = null; // Every change to a session passes through here.
             session.usedAtMillis = logTimeMillis;
             session.usedAsNumber = ++uses;
         }
@@ -283,75 +293,87 @@ final class SessionRulebook {
         return due;
     }
 
-    /** A snapshot of a slot must hold these sessions; {@code in} stands before them, and behind them afterwards. */
+    /**
+     * Checks that a snapshot holds the expected sessions. {@code in} must be positioned at the sessions, and is
+     * positioned after them on return.
+     */
     void mustBeWhole(String who, SnapshotPart.Header header, InputStream in) throws IOException {
         List<Entry> sessionsDue = behind(header.slot());
         long time = page(header.slot()).logTimeMillis;
         check(
                 header.logTimeMillis() == time && header.sessions() == sessionsDue.size(),
-                () -> "snapshots: " + who + " " + header + "; due are " + sessionsDue.size() + " sessions at " + time);
+                () -> "snapshots: " + who + " " + header + "; expected " + sessionsDue.size() + " sessions at log time "
+                        + time);
         for (Entry due : sessionsDue) {
             SnapshotPart.Session found = SnapshotCodec.readSession(in);
             check(
                     found.equals(new SnapshotPart.Session(due.id, due.usedAtMillis, due.floor, due.executed.size())),
-                    () -> "snapshots: " + who + " in one of slot " + header.slot() + " " + found + "; due is " + due);
+                    () -> "snapshots: " + who + " a snapshot of slot " + header.slot() + " with " + found
+                            + "; expected " + due);
             for (Map.Entry<Long, Due> each : due.executed) {
                 SnapshotPart.Answer answer = SnapshotCodec.readAnswer(in);
                 check(
                         answer.sequence() == each.getKey()
                                 && Objects.equals(
                                         answer.answer(), each.getValue().answer()),
-                        () -> "snapshots: " + who + " in one of slot " + header.slot() + " of session " + due.id + " "
-                                + answer + "; due is "
-                                + each.getValue().answer() + " to " + each.getKey());
+                        () -> "snapshots: " + who + " a snapshot of slot " + header.slot() + " in which session "
+                                + due.id + " has " + answer + "; expected "
+                                + each.getValue().answer() + " for sequence " + each.getKey());
             }
         }
     }
 
-    /** {@return the time of the log behind a slot that somebody has executed} */
+    /** {@return the log time after a slot that at least one node has executed} */
     long logTimeMillis(long slot) {
         return page(slot).logTimeMillis;
     }
 
-    /** {@return whether a session is open after an executed slot that no leader has ever renewed after an outage} */
+    /**
+     * {@return whether, after an executed slot, any open session has never been renewed by a leader after an outage}
+     */
     boolean hasSessionWithoutGrace(long slot) {
         return behind(slot).stream().anyMatch(session -> !graced.contains(session.id()));
     }
 
-    /** A node tells its state machine that a session has ended, the so-manieth in a slot. */
+    /**
+     * Checks a session end that a node reports to its state machine. {@code index} is its position among the session
+     * ends of the slot.
+     */
     void tellsOfEnd(int node, long slot, int index, long session) {
         List<Long> due = page(slot).ended;
         check(
                 index < due.size() && due.get(index) == session,
-                () -> "sessions: node " + node + " tells its state machine in slot " + slot + " that session " + session
-                        + " has ended, as number " + index + "; due are " + due);
+                () -> "sessions: node " + node + " notifies its state machine in slot " + slot + " that session "
+                        + session + " has ended, at index " + index + "; expected " + due);
     }
 
-    /** A node has executed a slot, and has told its state machine of so many sessions that ended in it. */
+    /** Checks the number of session ends that a node has reported to its state machine in a completed slot. */
     void toldOfEnds(int node, long slot, boolean all, int count) {
         List<Long> due = all ? page(slot).ended : List.of();
         check(
                 count == due.size(),
-                () -> "sessions: node " + node + " told its state machine in slot " + slot + " of " + count
-                        + " sessions that ended; due are " + due);
+                () -> "sessions: node " + node + " notified its state machine in slot " + slot + " of " + count
+                        + " ended sessions; expected " + due);
     }
 
-    /** A node runs a command at this time. */
+    /** Checks the log time at which a node runs a command. */
     void runs(int node, long slot, long timeMillis) {
         long due = page(slot).logTimeMillis;
         check(
                 timeMillis == due,
-                () -> "log time: node " + node + " executes slot " + slot + " at " + timeMillis + ", it is " + due);
+                () -> "log time: node " + node + " executes slot " + slot + " at " + timeMillis + "; expected " + due);
     }
 
-    /** A node's command has ended; {@code ran} if its state machine ran it. */
+    /**
+     * Checks the outcome of a command at a node. {@code ran} specifies whether the node's state machine ran the
+     * command.
+     */
     void ended(int node, long slot, int index, Command command, Status status, Bytes answer, boolean ran) {
         Due due = due(page(slot), index);
         check(
                 due != null && due.command.equals(command) && due.status == status && due.fresh == ran,
                 () -> "sessions: at node " + node + " command " + index + " of slot " + slot + ", " + command
-                        + ", ends "
-                        + (ran ? "executed, " : "") + status + "; due is "
+                        + ", ends " + (ran ? "executed, " : "") + status + "; expected "
                         + (due == null
                                 ? "none"
                                 : (due.fresh ? "executed, " : "") + due.status + " for " + due.command));
@@ -363,6 +385,6 @@ final class SessionRulebook {
         check(
                 dueAnswer == null || dueAnswer.equals(answer),
                 () -> "sessions: at node " + node + " command " + index + " of slot " + slot + ", " + command
-                        + ", is answered " + answer + "; due is " + dueAnswer);
+                        + ", returns " + answer + "; expected " + dueAnswer);
     }
 }

@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Minimizes a failing run while the same check still fails. It repeatedly reduces events, fault types, nodes, injected
- * faults (strikes) and commands until nothing more can be removed. The approach is delta debugging (Zeller and
+ * faults (strikes) and commands until no further reduction is possible. The approach is delta debugging (Zeller and
  * Hildebrandt, 2002).
  *
  * <p>The search is bounded by a number of runs and a number of events instead of by time, so it gives the same result

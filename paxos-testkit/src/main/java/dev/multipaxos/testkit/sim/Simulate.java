@@ -24,14 +24,14 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 import picocli.CommandLine.TypeConversionException;
 
-/** The command {@code bin/simulate}: runs seed after seed, or replays one. */
+/** The command {@code bin/simulate}, which runs many seeds or replays a single seed. */
 @Command(
         name = "simulate",
-        description = "Whole clusters in one thread, one random schedule of faults for each seed.",
+        description = "Simulates whole clusters in one thread, with a random schedule of faults for each seed.",
         sortOptions = false,
         usageHelpWidth = 110,
         exitCodeListHeading = "%nExit codes:%n",
-        exitCodeList = {"0:every seed ran clean", "1:one did not", "2:the command line is wrong"})
+        exitCodeList = {"0:all seeds passed", "1:a seed failed", "2:the command line is invalid"})
 @SuppressWarnings("UnusedVariable") // picocli reads the options
 public final class Simulate implements Callable<Integer> {
 
@@ -49,31 +49,32 @@ public final class Simulate implements Callable<Integer> {
     @Option(names = "--time", paramLabel = "T", description = "Stop after T, such as 60s, 10m or 2h.")
     private @Nullable Duration time;
 
-    @Option(names = "--first", paramLabel = "S", description = "From seed S on; without it, fresh ones.")
+    @Option(names = "--first", paramLabel = "S", description = "Start at seed S (random by default).")
     private @Nullable Long first;
 
-    @Option(names = "--threads", paramLabel = "N", description = "Run N seeds at once (${DEFAULT-VALUE}).")
+    @Option(names = "--threads", paramLabel = "N", description = "Run N seeds in parallel (${DEFAULT-VALUE}).")
     private int threads = 1;
 
     @Option(
             names = "--seed",
             paramLabel = "S",
-            description = "Replay one seed. With the --config and --events of a failure it is that failure again.")
+            description = "Replay one seed. To reproduce a failure, also pass its --config and --events.")
     private @Nullable Long seed;
 
     @Option(
             names = "--events",
             paramLabel = "N",
-            description = "Events of each seed before it is healed (${DEFAULT-VALUE}).")
+            description = "Number of events per seed before the cluster is healed (${DEFAULT-VALUE}).")
     private long events = 20_000;
 
     @Option(
             names = "--config",
             paramLabel = "TEXT",
             description = {
-                "What may be drawn, with commas between: nodes=3..5; faults=LOSS+KILL (only these), faults=-PAUSE (all"
-                        + " but this) or faults=none; force=LOSS (certainly); without=LOSS (drawn, but left out);"
-                        + " skip=2+5..9 (strikes of chaos to leave out); commands=100 (then clients are silent)."
+                "Comma-separated settings that restrict a seed's choices: nodes=3..5; faults=LOSS+KILL"
+                        + " (only these), faults=-PAUSE (all but this) or faults=none; force=LOSS (always enabled);"
+                        + " without=LOSS (chosen but suppressed); skip=2+5..9 (fault injections to skip);"
+                        + " commands=100 (maximum number of client requests)."
             })
     private SimulationConfig config = SimulationConfig.DEFAULT;
 
@@ -83,16 +84,16 @@ public final class Simulate implements Callable<Integer> {
     @Option(
             names = "--diagram",
             paramLabel = "FILE",
-            description = "With --seed: draw its last steps before it fails or is healed, as SVG.")
+            description = "With --seed: draw the last steps before the failure or the healing, as SVG.")
     private @Nullable Path diagram;
 
-    @Option(names = "--out", paramLabel = "DIR", description = "Where a failure is written down (${DEFAULT-VALUE}).")
+    @Option(names = "--out", paramLabel = "DIR", description = "Directory for failure reports (${DEFAULT-VALUE}).")
     private Path directory = Path.of("simulate-failures");
 
     @Option(
             names = {"-h", "--help"},
             usageHelp = true,
-            description = "Explain the command.")
+            description = "Show this help.")
     private boolean help;
 
     @Spec
@@ -151,7 +152,7 @@ public final class Simulate implements Callable<Integer> {
 
     private static Duration duration(String text) {
         if (!text.matches("[0-9]{1,6}[smh]")) {
-            throw new TypeConversionException("needs a time such as 60s, 10m or 2h, not '" + text + "'");
+            throw new TypeConversionException("expected a duration such as 60s, 10m or 2h, not '" + text + "'");
         }
         return Duration.parse("PT" + text.toUpperCase(Locale.ROOT));
     }
@@ -161,10 +162,10 @@ public final class Simulate implements Callable<Integer> {
         mustBePositive("--events", events);
         mustBePositive("--threads", (long) threads);
         if (seed != null && (seeds != null || time != null || first != null)) {
-            throw wrong("--seed replays one: it goes with neither --seeds, --first nor --time");
+            throw wrong("--seed replays one seed and cannot be combined with --seeds, --first or --time");
         }
         if (seed == null && (trace || diagram != null)) {
-            throw wrong("--trace and --diagram are for one seed: name it with --seed");
+            throw wrong("--trace and --diagram require --seed");
         }
     }
 
@@ -206,7 +207,7 @@ public final class Simulate implements Callable<Integer> {
 
     private int replay(Reproduction again) throws IOException {
         Simulation simulation = simulations.apply(again);
-        // omits the uneventful steps after healing
+        // This trace omits the uneventful steps after healing.
         Trace wild = new Trace(simulation.nodes().size(), STEPS_KEPT, step -> {});
         simulation.traced(step -> {
             if (trace) {
@@ -216,7 +217,7 @@ public final class Simulate implements Callable<Integer> {
                 wild.add(step);
             }
         });
-        out.println(again + " drew " + simulation.describe());
+        out.println(again + " selected " + simulation.describe());
         try {
             Result result = simulation.run(events);
             draw(wild, again.toString(), null);
@@ -251,7 +252,8 @@ public final class Simulate implements Callable<Integer> {
         out.println("replay: " + smallest.reproduction().command());
         Violation traced = violation(smallest.reproduction(), true);
         if (traced == null) {
-            throw new IllegalStateException("the simulator itself failed: no violation any more in " + smallest);
+            throw new IllegalStateException(
+                    "the simulator itself failed: the violation is not reproducible: " + smallest);
         }
         out.println("written: " + new FailureReport(found, traced).write(directory));
         return FAILED;

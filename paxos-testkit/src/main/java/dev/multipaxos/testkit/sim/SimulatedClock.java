@@ -3,11 +3,14 @@ package dev.multipaxos.testkit.sim;
 import dev.multipaxos.runtime.loop.TimeSource;
 import java.time.Duration;
 
-/** The clocks of one node, which run at a rate of their own; its wall clock may also be wrong. */
+/**
+ * The monotonic clock and the wall clock of one node. Each node's clocks run at their own rate, and its wall clock may
+ * also be wrong.
+ */
 final class SimulatedClock implements TimeSource {
 
-    private static final long ORIGIN_NANOS = -300_000_000; // of the first node's clock; of the others more
-    private static final long BEGINNING_MILLIS = 1_700_000_000_000L; // when the wall clocks begin
+    private static final long ORIGIN_NANOS = -300_000_000; // multiplied by the node id to get the clock's initial value
+    private static final long BEGINNING_MILLIS = 1_700_000_000_000L; // the initial time of the wall clocks
 
     private final Simulation simulation;
     private final int node;
@@ -21,7 +24,7 @@ final class SimulatedClock implements TimeSource {
         this.rate = rate;
     }
 
-    /** Negative at first, as a real one may be, and of each node another. */
+    /** Returns the monotonic time. It starts negative, as a real clock may, and has a different origin on each node. */
     @Override
     public long nanoTime() {
         return ORIGIN_NANOS * node + elapsedNanos();
@@ -45,7 +48,7 @@ final class SimulatedClock implements TimeSource {
         wallAheadMillis = aheadMillis;
     }
 
-    /** {@return how long that is outside} */
+    /** {@return the simulation time, in microseconds, in which this clock advances by the given nanoseconds} */
     long micros(long ownNanos) {
         return (long) Math.ceil(ownNanos / (1_000 * rate));
     }

@@ -17,9 +17,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * An in-memory directory that tracks all changes since the last fsync, so that a power loss can keep any part of them.
- * Of the directory changes it keeps either a prefix, like a journaling file system, or any subset. Each sector of a
- * file may keep its state after any of the writes that touched it. Killing the process leaves the contents unchanged
- * and still unsynced.
+ * A power loss keeps either a prefix of the directory changes, like a journaling file system, or any subset of them.
+ * Each sector of a file may keep its state after any of the writes that touched it. Killing the process leaves the
+ * contents unchanged and still unsynced.
  *
  * <p>The disk can <i>fail</i> and report an error, or be silently <i>corrupted</i>. The storage must detect corruption
  * at the next start at the latest.
@@ -48,7 +48,7 @@ final class SimulatedDisk implements Disk {
     private int failsIn = -1; // writes and fsyncs until one fails
     private int readFailsIn = -1; // reads until one fails
     private int powerLostIn = -1; // operations until the power fails
-    private int powerLostAfterRename = -1; // the same, counted from the next rename
+    private int powerLostAfterRename = -1; // operations until the power fails, counted from the next rename
     private int room = Integer.MAX_VALUE; // bytes by which files can still grow
     private boolean failed;
     private boolean readFailed;
@@ -78,7 +78,10 @@ final class SimulatedDisk implements Disk {
         powerLostIn = operations;
     }
 
-    /** Schedules a power loss soon after the next rename, to check that the data it publishes is durable too. */
+    /**
+     * Schedules a power loss soon after the next rename, to check that the data that the rename publishes is durable
+     * too.
+     */
     void losePowerAfterRename(int operations) {
         powerLostAfterRename = operations;
     }
@@ -282,12 +285,15 @@ final class SimulatedDisk implements Disk {
         }
     }
 
-    /** Counts a write outside this disk's files on the same machine, during which the power may also fail. */
+    /**
+     * Counts a write to other files on the same machine, such as a state machine's store. The power may also fail
+     * during such a write.
+     */
     void isUsedBeside() {
         step();
     }
 
-    /** Records that such outside data was lost completely. */
+    /** Records that the other files on the same machine were lost completely. */
     void isDamagedBeside() {
         damaged = true;
     }
@@ -521,7 +527,7 @@ final class SimulatedDisk implements Disk {
 
         private void mustBeWritable() {
             if (!writable) {
-                throw new IllegalStateException("opened for reading");
+                throw new IllegalStateException("the file is open for reading only");
             }
         }
 

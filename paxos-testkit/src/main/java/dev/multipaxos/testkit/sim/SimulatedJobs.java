@@ -58,7 +58,7 @@ final class SimulatedJobs {
         return owner.life() != life;
     }
 
-    /** Schedules the first tick and the first scrubber round, which trigger everything else. */
+    /** Schedules the first tick and the first scrubber round, which trigger all other jobs. */
     void begin() {
         planTick();
         if (swarm.scrubMicros() > 0 && owner.stranger() == null) {
@@ -225,7 +225,7 @@ final class SimulatedJobs {
         node.snapshot().whenComplete((slot, failure) -> {
             if (failure == null && !facts.snapshots().reaches(slot)) {
                 simulation.found(new AssertionError("durable before said: node " + owner.id()
-                        + " says that it has a snapshot of slot " + slot + ", its disk has " + facts.snapshots()));
+                        + " reports a snapshot of slot " + slot + "; snapshot on disk: " + facts.snapshots()));
             }
         });
         mailArrived();

@@ -29,7 +29,8 @@ final class SimulatedNetwork {
     private static final int DUPLICATE_DELAYS = 200;
     private static final int REDIAL_MICROS = 10_000;
     private static final int QUESTION_MICROS = 10 * REDIAL_MICROS;
-    private static final int DECODED_MASK = 7; // one in eight unwatched frames is decoded and checked
+    // One in eight frames is decoded and checked even if the run is not traced.
+    private static final int DECODED_MASK = 7;
 
     /**
      * A frame in flight, with its number, its protocol message if any, the sender's incarnation, and whether it is a
@@ -56,7 +57,7 @@ final class SimulatedNetwork {
     private final long[] cloggedUntil; // by node
     private final List<@Nullable Late> late = new ArrayList<>(); // by node
     private final List<Runnable> held = new ArrayList<>(); // tasks that resend the frames held by a clog
-    private long lastConnection; // of a client
+    private long lastConnection; // the id of the latest client connection
 
     SimulatedNetwork(Simulation simulation, Swarm swarm, SplittableRandom random) {
         this.simulation = simulation;
@@ -242,7 +243,7 @@ final class SimulatedNetwork {
             }
         });
         sendFromClient(to, connection, frame);
-        simulation.at( // regardless of what happens to the requester
+        simulation.at( // Close the connection after the timeout, regardless of the requester's fate.
                 simulation.now() + QUESTION_MICROS,
                 Event.Kind.MESSAGE,
                 to,
@@ -275,7 +276,9 @@ final class SimulatedNetwork {
         }
         int life = simulation.node(from).life();
         carry(new Flight(number, from, to, carried, crc, message, life, false), due);
-        if (message != null && happens(Fault.DUPLICATION)) { // a definite refusal relies on a forward arriving once
+        // Only protocol messages are duplicated, because a definite failure relies on a forwarded command arriving at
+        // most once.
+        if (message != null && happens(Fault.DUPLICATION)) {
             carry(
                     new Flight(number, from, to, carried, crc, message, life, true),
                     due + swarm.delayMicros() * (1L + random.nextInt(DUPLICATE_DELAYS)));
@@ -358,7 +361,8 @@ final class SimulatedNetwork {
                 @Override
                 public void onMessage(Envelope envelope, Message message) {
                     check(envelope);
-                    Checks.check(message.equals(sent), () -> "codec: " + sent + " was sent, " + message + " came");
+                    Checks.check(
+                            message.equals(sent), () -> "codec: " + sent + " was sent, but " + message + " arrived");
                     Message arrives = simulation.sabotage().arrives(from, to, message);
                     if (arrives != message) {
                         Bytes head = PeerCodec.head(envelope, arrives);
@@ -376,11 +380,11 @@ final class SimulatedNetwork {
                 private void check(Envelope envelope) {
                     Checks.check(
                             envelope.from() == from && envelope.to() == to,
-                            () -> "codec: from " + from + " to " + to + " came " + envelope);
+                            () -> "codec: a frame from " + from + " to " + to + " arrived with " + envelope);
                 }
             });
         } catch (WireException e) {
-            throw new AssertionError("codec: what was encoded cannot be decoded", e);
+            throw new AssertionError("codec: an encoded frame cannot be decoded", e);
         }
         return result[0];
     }
@@ -439,7 +443,7 @@ final class SimulatedNetwork {
 
     /** Sends a client's frame to a node. The frame is lost if the node restarts before it arrives. */
     void sendFromClient(SimulatedNode node, long connection, Bytes frame) {
-        if (!happens(Fault.LOSS)) { // as if the connection were lost with it
+        if (!happens(Fault.LOSS)) { // A lost frame models the loss of its connection.
             simulation.at(
                     simulation.now() + delay(),
                     Event.Kind.MESSAGE,

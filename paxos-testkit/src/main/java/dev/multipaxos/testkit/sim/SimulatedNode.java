@@ -43,12 +43,14 @@ final class SimulatedNode {
     private final SimulatedDisk disk;
     private final DiskWork work;
 
-    private int life; // counts up at every start and every crash
-    private int version; // of the application
-    // Limit increases, made only after the node has voted. Before that, it uses the bootstrap limits.
+    private int life; // incremented at every start and every crash
+    private int version; // the application version
+    // The number of limit increases. They are made only after the node has voted; before that, it uses the bootstrap
+    // limits.
     private int upgrades;
     private long pausedUntil;
-    private long stillUntil; // events deferred by a shortened pause still run no earlier than this
+    // Events that a pause has deferred run no earlier than this, even if the pause is shortened.
+    private long stillUntil;
     private @Nullable SteppedNode<Bytes, Bytes> running; // null while the node is down
     private @Nullable FileStorage opened;
     private @Nullable SimulatedTransport transport;
@@ -56,16 +58,16 @@ final class SimulatedNode {
     private @Nullable SimulatedListener listener;
     private final Leading leading = new Leading(); // across all incarnations
 
-    private @Nullable SimulatedJobs jobs; // of this incarnation
-    private boolean hasReasonToLead; // when the last turn ended
-    private boolean confirmed; // seen in any incarnation
+    private @Nullable SimulatedJobs jobs; // the jobs of this incarnation
+    private boolean hasReasonToLead; // as of the end of the last turn
+    private boolean confirmed; // whether its storage was seen to be confirmed in any incarnation
     private boolean lost; // stopped permanently because its disk is corrupted
     private boolean startedWithLoss;
     private @Nullable Stranger stranger; // null unless an impostor has replaced the node
     private boolean hasTwin;
     private int installs; // peer snapshots installed, across all incarnations
-    private boolean gone; // permanently
-    private boolean joined; // also true for an initial member
+    private boolean gone; // whether the node has left permanently
+    private boolean joined; // whether the node has joined; true for an initial member
     private Observer observer;
 
     SimulatedNode(Simulation simulation, Swarm swarm, SplittableRandom random, Witness witness, int id) {
@@ -97,18 +99,22 @@ final class SimulatedNode {
     }
 
     /**
-     * {@return whether the loop always fsyncs the journal itself} The other nodes of such a run decide case by case.
+     * {@return whether the event loop always fsyncs the journal itself} The other nodes in such a run decide for each
+     * fsync.
      */
     boolean alwaysForcesOnLoop() {
         return swarm.forcesOnLoop() && id % 2 == 0;
     }
 
-    /** With {@link Codec#bytes} the loop validates forwarded proposals. With any other codec a separate thread does. */
+    /**
+     * Returns the command codec. With {@link Codec#bytes} the loop validates forwarded proposals. With any other codec
+     * a separate thread validates them.
+     */
     private Codec<Bytes> commands() {
         return id % 3 == 0 ? Codec.bytes() : Codec.of(Bytes::toArray, Bytes::wrap);
     }
 
-    /** {@return how often its limits were raised} */
+    /** {@return the number of times that the node's limits were raised} */
     int upgrades() {
         return upgrades;
     }
@@ -181,7 +187,7 @@ final class SimulatedNode {
         return node().storageId();
     }
 
-    /** {@return how often its storage was opened} */
+    /** {@return the number of times that the node's storage was opened} */
     long bootCount() {
         return node().bootCount();
     }
@@ -330,7 +336,7 @@ final class SimulatedNode {
             isRefused(e);
             return;
         } catch (IOException e) {
-            throw new IllegalStateException("no simulated transport fails to start", e);
+            throw new IllegalStateException("the simulated transport failed to start", e);
         }
         observer.started(id, facts.lost(), facts.keptUnforced());
         note(
@@ -460,7 +466,7 @@ final class SimulatedNode {
     /** Checks the node's invariants at the end of a turn. */
     void turned(SteppedNode<Bytes, Bytes> node) {
         Replica replica = node.replica();
-        if (stranger != null) { // for members added later, the log names the storage that may vote
+        if (stranger != null) { // For members added later, the log names the storage that may vote.
             boolean mayVote = stranger.isEmpty() && swarm.isFounder(id) && node.isConfirmed();
             check(
                     !replica.isLeader() && !mayVote,
@@ -471,12 +477,12 @@ final class SimulatedNode {
         simulation.foreignState().checkProgress(this);
         check(!(replica.isLeader() && swarm.isWitness(id)), () -> "witness: " + this + " leads");
         boolean hadReason = hasReasonToLead;
-        // a reason that has just ended still counts for one turn
+        // A reason to lead that has just ended still counts for one turn.
         hasReasonToLead = replica.register().mustLead(id) || replica.isHandingOver();
         if (replica.isLeader()) {
             check(
                     hadReason || hasReasonToLead || listener == null || !listener.isFull(),
-                    () -> "full disks: " + this + " leads, though it takes no values");
+                    () -> "full disks: " + this + " leads, although it accepts no values");
             if (leading.notice(this, replica.ballot())) {
                 simulation.elected();
             }
@@ -540,7 +546,7 @@ final class SimulatedNode {
             return false;
         }
         if (facts.trimmedUpTo() == 0) {
-            return true; // its own log would restore everything, so leave it to a later strike
+            return true; // Its own log would restore the whole store, so leave the loss to a later strike.
         }
         simulation.crash(this, true);
         store.lose();

@@ -12,8 +12,8 @@ final class SimulatedScrubber {
 
     private final SimulatedNode node;
     private final FileStorage files;
-    private boolean found; // in this round
-    private boolean foundBefore; // in an earlier round, and not yet repaired
+    private boolean found; // whether corruption was found in this round
+    private boolean foundBefore; // whether an earlier round found corruption that is not yet repaired
 
     SimulatedScrubber(SimulatedNode node, FileStorage files) {
         this.node = node;
@@ -39,7 +39,8 @@ final class SimulatedScrubber {
         SimulatedDisk disk = node.disk();
         check(
                 disk.isDamaged() || disk.hasFailedToRead(),
-                () -> "recovery: the scrubber of node " + node.id() + " finds damage where there is none: " + where);
+                () -> "recovery: the scrubber of node " + node.id() + " reports corruption, but none was injected: "
+                        + where);
         node.note(Step.Kind.NOTE, () -> "finds damage: " + where);
         found = true;
         if (disk.isDamaged()) {

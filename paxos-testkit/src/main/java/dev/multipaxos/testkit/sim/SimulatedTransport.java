@@ -31,9 +31,9 @@ final class SimulatedTransport implements Transport {
     private final Set<Integer> dialling = new TreeSet<>();
     private final Set<Integer> links = new TreeSet<>(); // the peers that are connected
     private final Map<Long, Consumer<Bytes>> clients = new HashMap<>(); // by connection
-    private final Map<Integer, Edge.SnapshotChunk> parts = new HashMap<>(); // the last one, by receiver
+    private final Map<Integer, Edge.SnapshotChunk> parts = new HashMap<>(); // the last snapshot chunk sent, by receiver
     private final List<Unflushed> unflushed = new ArrayList<>();
-    private final Set<SimulatedQuestion> questions = new LinkedHashSet<>(); // pending
+    private final Set<SimulatedQuestion> questions = new LinkedHashSet<>(); // the pending requests
     private @Nullable Receiver receiver;
     private boolean closed;
     private @Nullable Message saying; // the content of the next frame, if it is a protocol message
@@ -146,7 +146,7 @@ final class SimulatedTransport implements Transport {
         return true;
     }
 
-    /** Uses the ordinary link, because large frames delay nothing in a simulation. */
+    /** Sends over the ordinary link, because large frames do not delay other frames in a simulation. */
     @Override
     public boolean sendBulk(int peer, Bytes head, Bytes body) {
         if (!isUp() || !links.contains(peer)) {
@@ -181,12 +181,12 @@ final class SimulatedTransport implements Transport {
                 }
             });
         } catch (WireException e) {
-            throw new AssertionError("what a node sends cannot be read: " + e, e);
+            throw new AssertionError("a frame that a node sent cannot be decoded: " + e, e);
         }
         return found.isEmpty() ? null : found.get(0);
     }
 
-    /** {@return a frame as it arrives} */
+    /** {@return the concatenation of head and body, as the receiver gets it} */
     static Bytes frame(Bytes head, Bytes body) {
         byte[] frame = new byte[head.length() + body.length()];
         System.arraycopy(head.array(), head.offset(), frame, 0, head.length());

@@ -16,10 +16,14 @@ import dev.multipaxos.wire.CommandReader;
 import dev.multipaxos.wire.WireException;
 import java.util.function.LongConsumer;
 
-/** Puts the witness between the parts of a node, and what a test breaks, and gives the node the numbers that its seed drew. */
+/**
+ * Inserts the invariant checker and a test's fault hooks between the components of a node, and supplies the parameters
+ * that the seed chose.
+ */
 final class SimulatedWiring implements Wiring {
 
-    private static final long STAMP_AHEAD_MILLIS = 5_000 + 500; // a snapshot's time is looked at late
+    // The margin is needed because a snapshot's log time is noticed late.
+    private static final long STAMP_AHEAD_MILLIS = 5_000 + 500;
     private static final long STAMP_AHEAD_RENEWED_MILLIS = 30_000 + 500;
     private static final long STAMP_SLEW = 100;
 
@@ -32,10 +36,10 @@ final class SimulatedWiring implements Wiring {
     private final Observer observer;
     private final OutageCheck outages;
     private long
-            logMillis; // the latest time of the log that it has executed or said itself, or its clock when it began
-    private long logNanos; // when that was, on its clock
-    private boolean renewed; // it has kept sessions alive since its stamps last ran ahead
-    private long chosenUpTo; // handed over to be executed, in this life
+            logMillis; // The latest log time that the node has executed or proposed, or its wall clock time at startup.
+    private long logNanos; // the node's monotonic time when logMillis was set
+    private boolean renewed; // Whether the node has renewed the sessions since its timestamps last jumped ahead.
+    private long chosenUpTo; // the last slot passed on for execution in this incarnation
 
     SimulatedWiring(
             SimulatedNode node,
@@ -63,7 +67,10 @@ final class SimulatedWiring implements Wiring {
         return node.clock();
     }
 
-    /** Elections take milliseconds here: what waits for seconds must not wait for ever. */
+    /**
+     * Returns an accelerated clock. Elections take only milliseconds here, so transfer timeouts of several seconds
+     * would otherwise practically never expire.
+     */
     @Override
     public TimeSource transferTime() {
         return new TimeSource() {
@@ -102,7 +109,7 @@ final class SimulatedWiring implements Wiring {
     @Override
     public Driver.Journal journal(Driver.Journal journal, LongConsumer durable) {
         if (node.stranger() != null) {
-            return journal; // it says nothing that anybody believes
+            return journal; // An impostor's records are not checked, because no peer trusts it.
         }
         return sabotage.journal(
                 node.id(),
@@ -155,23 +162,24 @@ final class SimulatedWiring implements Wiring {
     }
 
     /**
-     * A new stamp is no further ahead of the log's time, which goes on by the node's clock, than a wall clock may jump; or than half of a
-     * session's time-out, if sessions were kept alive before. In the very batch that keeps them alive it may be anywhere.
+     * Checks the timestamp of a new batch against the log time, which advances with the node's clock. The timestamp may
+     * be ahead by at most the largest allowed wall clock jump, or by half the session timeout if the sessions were
+     * renewed before. The batch that renews the sessions may have any timestamp.
      */
     private void checkStamp(Message.Accept accept, Value.Batch batch) {
         if (witness.isProposed(accept.slot(), batch)) {
             return;
         }
         if (machine.slot() > 0) {
-            isLogTime(witness.sessions().logTimeMillis(machine.slot())); // perhaps out of a snapshot
+            isLogTime(witness.sessions().logTimeMillis(machine.slot())); // The log time may have come from a snapshot.
         }
         long ahead = batch.stampMillis() - logTime();
         boolean renews = keepsAlive(batch);
         outages.onNewBatch(accept, batch, renews, machine.slot(), node.clock().nanoTime());
         Checks.check(
                 renews || ahead <= (renewed ? STAMP_AHEAD_RENEWED_MILLIS : STAMP_AHEAD_MILLIS),
-                () -> "stamps: node " + node.id() + " stamps a batch " + ahead
-                        + " ms ahead of the log, further than a wall clock may jump: " + accept);
+                () -> "stamps: node " + node.id() + " timestamps a batch " + ahead
+                        + " ms ahead of the log time, more than a wall clock may jump: " + accept);
         renewed = renews || (renewed && ahead <= STAMP_AHEAD_MILLIS);
         isLogTime(batch.stampMillis());
     }
@@ -181,7 +189,7 @@ final class SimulatedWiring implements Wiring {
             CommandReader command = new CommandReader(batch.commands());
             return command.next() && command.kind() == Command.Kind.KEEP_ALIVE;
         } catch (WireException e) {
-            throw new AssertionError("validity: these are no commands: " + batch, e);
+            throw new AssertionError("validity: the batch cannot be decoded into commands: " + batch, e);
         }
     }
 
@@ -213,7 +221,8 @@ final class SimulatedWiring implements Wiring {
 
             @Override
             public void readReady(long token, long slot) {
-                if (node.replica().isLeader()) { // others have asked the members, and no round is to be found
+                // Other nodes query the members directly, so they have no read round to check.
+                if (node.replica().isLeader()) {
                     witness.confirmed(node.id(), node.replica().ballot(), slot);
                 }
                 application.readReady(token, slot);

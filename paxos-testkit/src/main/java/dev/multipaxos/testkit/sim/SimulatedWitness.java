@@ -48,7 +48,7 @@ record SimulatedWitness(ObservedMachine machine) implements StateMachine<Bytes, 
 
     @Override
     public Snapshot snapshot() {
-        throw new AssertionError("witness: it is asked for its state");
+        throw new AssertionError("witness: a witness member was asked for a snapshot");
     }
 
     @Override

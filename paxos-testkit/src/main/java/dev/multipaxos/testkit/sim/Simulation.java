@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Runs a whole cluster in one thread: the real protocol, driver, codecs and file storage on simulated disks, networks
- * and clocks. The seed determines everything, so the same seed repeats the same run, event by event.
+ * and clocks. The seed determines all random choices, so the same seed repeats the same run, event by event.
  *
  * <p>A run first injects faults and checks the safety invariants after every event. Then it heals at least a quorum,
  * and the cluster must make progress: elect one stable leader, choose (commit) a new command, and converge.
@@ -202,7 +202,7 @@ public final class Simulation {
 
     /**
      * Reports a violation from a context where throwing would not end the run: a node catches the exceptions of
-     * queries, and a future those of its dependents. The run ends after the current event.
+     * queries, and a future catches the exceptions of its callbacks. The run ends after the current event.
      */
     void found(Throwable wrong) {
         if (found == null) {
@@ -312,7 +312,7 @@ public final class Simulation {
         network.heal();
         long electionMicros = (long) swarm.parameters().electionTicks() * Swarm.TICK_MICROS;
         Repairs repairs = new Repairs(this, 20 * electionMicros);
-        List<SimulatedNode> away = new ArrayList<>(repairs.lost()); // they have to be replaced
+        List<SimulatedNode> away = new ArrayList<>(repairs.lost()); // Lost nodes would have to be replaced.
         List<SimulatedNode> sound = new ArrayList<>(repairs.sound());
         boolean sameMembers = !swarm.drew(Fault.NEW_MEMBERS);
         int more = sameMembers ? random.nextInt(1 + sound.size() - swarm.needed()) : 0;
@@ -336,10 +336,10 @@ public final class Simulation {
                 // Slots to catch up on, plus pending calls, each of which may need its own slot.
                 witness.executed() + clients.open().size() + 1;
         long bound = 200 * electionMicros + 20L * Swarm.TICK_MICROS * slots + swarm.transferMicros();
-        await(bound, "identity: whoever comes without a node's memory is told so, and stops", back, strangers::areGone);
+        await(bound, "identity: every impostor is rejected and stops", back, strangers::areGone);
         await(
                 bound + MemberChanges.FORGOTTEN_MICROS,
-                "membership: a change is settled, and whoever was removed stops",
+                "membership: a change is settled, and removed nodes stop",
                 back,
                 () -> {
                     back.removeIf(SimulatedNode::isGone);
@@ -354,7 +354,8 @@ public final class Simulation {
         List<SimulatedNode> reading = new ArrayList<>(back);
         await(
                 bound,
-                "liveness: a healed cluster executes a command of every member's, everywhere, and a read",
+                "liveness: a healed cluster executes a command from every member on all nodes, and serves a"
+                        + " read at every member",
                 back,
                 () -> {
                     if (now >= askAgainAt[0]) {
@@ -367,27 +368,27 @@ public final class Simulation {
                             && reading.isEmpty()
                             && back.stream().allMatch(SimulatedNode::holdsEverything);
                 });
-        await(bound, "liveness: a healed cluster answers everybody who is no member", back, clients::areServed);
+        await(bound, "liveness: a healed cluster responds to every remote client", back, clients::areServed);
         await(
                 bound + REPAIR_MICROS,
-                "repair: what was lost on a damaged disk comes back from the others, and the disk is whole again",
+                "repair: data lost on a corrupted disk is recovered from the peers, and the disk is intact" + " again",
                 back,
                 () -> repairs.areDone(now));
         long settled = now + network.lifeMicros() + 10 * electionMicros; // old campaigns may still arrive
         await(
                 bound,
-                "liveness: a healed cluster has one leader, of those who are to lead if they can",
+                "liveness: a healed cluster has one leader, with the highest priority among the eligible" + " nodes",
                 back,
                 () -> now > settled && isWanted(leader(back), back));
         await(
                 bound,
-                "liveness: every call at a member ends, by its deadline at the latest",
+                "liveness: every call at a member completes by its deadline",
                 back,
                 () -> clients.open().isEmpty());
         mustStay(back, 20 * electionMicros);
         await(
                 bound,
-                "liveness: everybody executes what is chosen",
+                "liveness: every node executes all chosen slots",
                 back,
                 () -> back.stream()
                         .allMatch(SimulatedNode::holdsEverything)); // session keep-alives continually add slots
@@ -430,7 +431,7 @@ public final class Simulation {
         SimulatedNode leader = leader(back);
         check(
                 leader != null && leader.ledBallot().equals(stays),
-                () -> "liveness: a leader that all hear keeps its ballot, " + stays + ": " + back);
+                () -> "liveness: a leader that all nodes can reach keeps its ballot, " + stays + ": " + back);
     }
 
     /** Checks for leaks. State that is in flight varies between scans, while leaked state appears in all of them. */
@@ -445,7 +446,7 @@ public final class Simulation {
                 }
                 leftovers.look(node.parts());
             }
-            check(leftovers.areNone(), () -> "quiet means empty: " + node + " has places that are " + leftovers);
+            check(leftovers.areNone(), () -> "quiet means empty: " + node + " has fields that are " + leftovers);
         }
     }
 

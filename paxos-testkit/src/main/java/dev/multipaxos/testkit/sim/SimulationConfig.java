@@ -75,7 +75,7 @@ public record SimulationConfig(
     }
 
     /**
-     * Creates a configuration that suppresses nothing. Corruption is unbounded in one of eight seeds that choose it.
+     * Creates a configuration that suppresses no faults. Corruption is unbounded in one of eight seeds that choose it.
      *
      * @param sizeMin the minimum number of nodes
      * @param sizeMax the maximum number of nodes

@@ -1,9 +1,9 @@
 package dev.multipaxos.testkit.sim;
 
 /**
- * Coverage points that a good simulation reaches at times. None is an error, but a simulation that never reaches one
- * has not tested the code that handles it. All are observed from outside, in messages, records and a replica's visible
- * state.
+ * Coverage points that a thorough simulation reaches at times. None is an error, but a simulation that never reaches a
+ * point has not tested the code that handles it. All are observed from outside, in messages, records and a replica's
+ * visible state.
  */
 public enum Situation {
     // ---- elections ----
@@ -38,7 +38,7 @@ public enum Situation {
     TWO_VALUES_FOR_ONE_SLOT,
 
     // ---- phase 2 ----
-    /** A slot was chosen while one below it was not. */
+    /** A slot was chosen before an earlier slot was. */
     CHOSEN_OUT_OF_ORDER,
     /** A message was rejected because its ballot was too low. */
     OLD_BALLOT_REJECTED,
@@ -158,7 +158,7 @@ public enum Situation {
     REFUSED_ON_FULL_DISK,
     /** A node detected disk corruption, reported it and stopped permanently. */
     DAMAGE_FOUND,
-    /** A start found a disk intact on which the previous start had detected data loss. */
+    /** A start found the disk intact, after the previous start had detected data loss on it. */
     DISK_REPAIRED,
     /** The scrubber found corruption that no read had encountered, and the node continued. */
     SCRUB_FOUND_DAMAGE,
@@ -184,7 +184,7 @@ public enum Situation {
     TAIL_KEPT,
     /** A node refused to start on the store of another cluster. */
     FOREIGN_STORE_REFUSED,
-    /** A node refused a peer that runs on a directory of another cluster that was bootstrapped alike. */
+    /** A node refused a peer that runs on a data directory of another cluster with the same bootstrap configuration. */
     FOREIGN_DIRECTORY_REFUSED,
     /** An old copy of a disk was started many times without reaching a peer. */
     OLD_COPY_STARTED_OFTEN

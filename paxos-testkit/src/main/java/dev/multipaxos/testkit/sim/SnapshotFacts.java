@@ -49,7 +49,7 @@ final class SnapshotFacts {
     private void mustBeWritten(SnapshotStore.Id id) {
         check(
                 written.containsKey(id),
-                () -> "snapshots: the disk of node " + node + " is said to have " + id + ", which was never written");
+                () -> "snapshots: the storage of node " + node + " reports " + id + ", which was never written");
     }
 
     /**
@@ -65,8 +65,8 @@ final class SnapshotFacts {
         long slot = id == null ? 0 : id.slot();
         check(
                 slot >= upTo || isAtFault,
-                () -> "snapshots: a start of node " + node + " finds " + (id == null ? "none" : id) + ", its disk has "
-                        + this);
+                () -> "snapshots: a start of node " + node + " finds " + (id == null ? "none" : id)
+                        + "; snapshot on disk: " + this);
         upTo = slot;
     }
 
@@ -77,7 +77,7 @@ final class SnapshotFacts {
                 offset + bytes.length() <= content.length()
                         && content.slice((int) offset, bytes.length()).equals(bytes),
                 () -> "snapshots: node " + node + " reads " + bytes.length() + " bytes at " + offset + " of " + id
-                        + " that are not what was written");
+                        + " that differ from the bytes written");
     }
 
     /** Records the slot up to which the state machine's own store is durable. It decreases if the store is lost. */
@@ -102,7 +102,7 @@ final class SnapshotFacts {
 
     @Override
     public String toString() {
-        return (upTo == 0 ? "none" : "one of slot " + upTo)
+        return (upTo == 0 ? "none" : "slot " + upTo)
                 + (storedUpTo == 0 ? "" : ", and the state machine has stored slot " + storedUpTo);
     }
 }

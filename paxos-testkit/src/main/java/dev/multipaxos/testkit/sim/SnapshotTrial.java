@@ -45,28 +45,28 @@ final class SnapshotTrial<C, R extends @Nullable Object> {
     /** Describes, for failure messages, how a machine that must match the original reached its state. */
     private record Tried(String check, String how, String hint) {
         static Tried snapshot(String how) {
-            return new Tried("snapshot: of ", how, "");
+            return new Tried("snapshot: captured at ", how, "");
         }
 
         static Tried store(long held) {
             return new Tried(
                     "store: a copy of ",
-                    "started again from its store, which held slot " + held + ", it",
-                    ". What a slot changes, its number and the library's entries belong into one transaction");
+                    "after a restart from its store, which held slot " + held + ", the copy",
+                    ". A slot's changes, its number and the library's entries must be stored in one" + " transaction");
         }
     }
 
     private final GuardedWorkload<C, R> workload;
     private final Supplier<String> who;
-    private final long slot; // after which it was captured
+    private final long slot; // the slot after which the snapshot was captured
     private final boolean intoUsed;
-    private final int commands; // the number to execute before the restore
+    private final int commands; // the number of commands to execute before the restore
     private final Bytes early; // written immediately after the capture
     private final Context at; // the context of the last command
     private final OptionalLong digest;
     private final Snapshot late;
     private final StateMachine<C, R> restored; // runs alongside the original
-    private final Tried tried; // how it reached its state
+    private final Tried tried; // how the restored machine reached its state
     private final List<Happened> happened = new ArrayList<>();
 
     SnapshotTrial(
@@ -88,12 +88,12 @@ final class SnapshotTrial<C, R extends @Nullable Object> {
         this.late = workload.capture(machine, who);
         this.tried = Tried.snapshot(
                 older == null
-                        ? "a fresh state machine, restored from it,"
-                        : "one that held an earlier slot, and was set to it by `install`,");
+                        ? "a fresh state machine, restored from the snapshot,"
+                        : "a state machine that held an earlier slot and then installed the snapshot");
         this.restored = restored(older == null ? workload.machine() : older, early, tried.how);
     }
 
-    /** {@return the slot after which it was captured} */
+    /** {@return the slot after which the snapshot was captured} */
     long slot() {
         return slot;
     }
@@ -113,13 +113,14 @@ final class SnapshotTrial<C, R extends @Nullable Object> {
         OptionalLong restoredDigest = workload.digest(machine, at, who);
         workload.check(
                 restoredDigest.equals(digest),
-                () -> "digest: of " + who.get() + " it was " + digest + "; " + how + " has " + restoredDigest
-                        + "; perhaps it depends on an order or an identity, or `snapshot` leaves something out");
+                () -> "digest: at " + who.get() + " it was " + digest + "; " + how + " has " + restoredDigest
+                        + "; perhaps the digest depends on iteration order or object identity, or `snapshot`"
+                        + " omits some state");
         if (workload.isCanonical()) {
             Bytes again = workload.state(machine, who);
             workload.check(
                     again.equals(early),
-                    () -> "snapshot: of " + who.get() + "; " + how + " has another one: "
+                    () -> "snapshot: captured at " + who.get() + "; " + how + " produces a different snapshot: "
                             + GuardedWorkload.difference(early, again));
         }
         return machine;
@@ -150,10 +151,10 @@ final class SnapshotTrial<C, R extends @Nullable Object> {
         Instant found = workload.nextTimer(restored, who);
         workload.check(
                 Objects.equals(found, next),
-                () -> "snapshot: of " + who.get() + "; " + happened.size()
-                        + " commands and events later its next timer is "
-                        + next + "; that of a state machine that was restored from it is " + found
-                        + "; perhaps `snapshot` leaves the deadlines out");
+                () -> "snapshot: captured at " + who.get() + "; " + happened.size()
+                        + " commands and events later the original's next timer is " + next
+                        + ", but the restored state machine's is " + found
+                        + "; perhaps `snapshot` omits the deadlines");
     }
 
     private void mustDoTheSame(StateMachine<C, R> machine, Happened what, Tried how) {
@@ -165,8 +166,8 @@ final class SnapshotTrial<C, R extends @Nullable Object> {
         if (!encoded.equals(next.answer)) {
             checkDeterminism();
             throw workload.found(
-                    how.check + who.get() + "; then in " + place(next) + ", it answered "
-                            + workload.answer(next.answer) + "; " + how.how + " answers " + workload.answer(encoded)
+                    how.check + who.get() + "; then in " + place(next) + ", the original returned "
+                            + workload.answer(next.answer) + "; " + how.how + " returns " + workload.answer(encoded)
                             + how.hint,
                     null);
         }
@@ -209,9 +210,9 @@ final class SnapshotTrial<C, R extends @Nullable Object> {
             for (Bytes answer : answers) {
                 workload.check(
                         answer.equals(answers.get(0)),
-                        () -> "determinism: " + place(next) + ": two state machines, restored from one snapshot of "
-                                + who.get() + ", answered " + workload.answer(answers.get(0)) + " and "
-                                + workload.answer(answer));
+                        () -> "determinism: " + place(next)
+                                + ": two state machines, restored from the same snapshot of " + who.get()
+                                + ", returned " + workload.answer(answers.get(0)) + " and " + workload.answer(answer));
             }
         }
     }
@@ -227,14 +228,14 @@ final class SnapshotTrial<C, R extends @Nullable Object> {
         Bytes written = workload.write(late, who);
         workload.check(
                 !workload.isCanonical() || written.equals(early),
-                () -> "snapshot: of " + who.get() + "; written " + happened.size()
-                        + " commands after it was captured it is another one than written at once: "
+                () -> "snapshot: captured at " + who.get() + "; written " + happened.size()
+                        + " commands after the capture, it differs from the snapshot written immediately: "
                         + GuardedWorkload.difference(early, written));
         StateMachine<C, R> used = intoUsed ? original : null;
         String how = used != null
-                ? "the same state machine, restored from it after it had gone on,"
-                : "a fresh one, restored from it when it was written " + happened.size()
-                        + " commands after it was captured,";
+                ? "the same state machine, restored from the snapshot after it had advanced,"
+                : "a fresh state machine, restored from the snapshot as written " + happened.size()
+                        + " commands after the capture,";
         StateMachine<C, R> next =
                 used != null ? restored(used, early, how) : restored(workload.machine(), written, how);
         Tried late = Tried.snapshot(how);

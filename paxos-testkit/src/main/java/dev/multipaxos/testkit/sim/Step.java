@@ -2,13 +2,13 @@ package dev.multipaxos.testkit.sim;
 
 import dev.multipaxos.core.Message;
 
-/** One thing that happened in a run, as a {@link Trace} keeps it. */
+/** One step of a run, as recorded in a {@link Trace}. */
 sealed interface Step {
 
-    /** {@return the number of the event that it belongs to} */
+    /** {@return the number of the event that this step belongs to} */
     long event();
 
-    /** {@return when, in microseconds of the simulated clock} */
+    /** {@return the time of the step, in microseconds of the simulated clock} */
     long micros();
 
     /** {@return a human-readable line} */

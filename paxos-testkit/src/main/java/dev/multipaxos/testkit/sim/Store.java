@@ -12,7 +12,7 @@ final class Store {
 
     private final Places places;
     private final StoreFacts facts = new StoreFacts();
-    private @Nullable Path files; // of the current or last incarnation; null if there are none yet
+    private @Nullable Path files; // the files of the current or last incarnation; null if there are none yet
     private @Nullable Path earlier; // an earlier copy of the files
     private long earlierDurable; // the durable slot at the time of that copy
     private @Nullable Path left; // the files of the ended incarnation, which its state machine may still have open

@@ -12,8 +12,8 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks what one node's state machine must have in its store, across all incarnations: the library's entries as of
- * each slot to which a crash may revert it.
+ * Tracks the required content of one node's state machine store, across all incarnations: the library's entries as of
+ * each slot to which a crash may revert the store.
  */
 final class StoreFacts {
 
@@ -38,7 +38,7 @@ final class StoreFacts {
     private final TreeMap<Long, Change> changes = new TreeMap<>(); // by slot, after the durable slot
     private long durable; // the last slot that the state machine has reported as durable
     private boolean saysLost; // whether open returned LOST for a new store
-    private boolean isLost; // if so, the next open must return LOST
+    private boolean isLost; // whether the store was lost, in which case the next open must return LOST
 
     /** {@return the last slot that the state machine has reported as durable} */
     long durable() {
@@ -65,7 +65,7 @@ final class StoreFacts {
         if (slot <= durable) { // it may under-report, for example just after opening
             return null;
         } else if (slot > executed()) {
-            return "`durableSlot` says " + slot + ", but the last slot that it was given is " + executed();
+            return "`durableSlot` returned " + slot + ", but the last slot that the store was given is " + executed();
         }
         Map<Long, Change> settled = changes.headMap(slot, true);
         settled.values().forEach(change -> change.applyTo(held));
@@ -79,16 +79,16 @@ final class StoreFacts {
     String opens(long says, List<Entry> found) {
         long slot = says == DurableStateMachine.LOST ? 0 : says;
         if (slot < 0) {
-            return "`open` returned " + says + ", which is no slot";
+            return "`open` returned " + says + ", which is not a valid slot";
         } else if (isLost && says != DurableStateMachine.LOST) {
-            return "`open` returned " + says + " where a store was lost, though it had returned LOST for a new one";
+            return "`open` returned " + says
+                    + " after the store was lost, although it had returned LOST for a new store";
         } else if (slot < durable) {
-            return "`open` returned " + (says == slot ? says : "LOST") + ", but `durableSlot` had said that slot "
-                    + durable
-                    + " cannot be lost any more: perhaps it speaks of a transaction that was not committed yet, or the"
-                    + " files are not in the directory of the `Place`";
+            return "`open` returned " + (says == slot ? says : "LOST") + ", but `durableSlot` had reported slot "
+                    + durable + " as durable: perhaps it reports a transaction that is not committed yet, or the files"
+                    + " are not in the directory of the `Place`";
         } else if (slot != durable && !changes.containsKey(slot)) {
-            return "`open` returned " + says + ", but the last slot that it was given is " + executed();
+            return "`open` returned " + says + ", but the last slot that the store was given is " + executed();
         }
         saysLost |= says == DurableStateMachine.LOST;
         isLost = false;
@@ -112,13 +112,14 @@ final class StoreFacts {
         }
         List<String> wrong = new ArrayList<>();
         addTo(wrong, left.size(), " missing");
-        addTo(wrong, others, " with another value");
-        addTo(wrong, unknown, " that had been removed, or that came before");
+        addTo(wrong, others, " with a different value");
+        addTo(wrong, unknown, " that had been removed or replaced by a snapshot");
         return wrong.isEmpty()
                 ? null
-                : "`open` returned " + slot + ", and of the library's entries behind that slot, " + due.size()
-                        + ", there are " + String.join(", and ", wrong)
-                        + ". `executed` must store the entries together with its slot, and `install` must replace all";
+                : "`open` returned " + slot + ", at which the library has " + due.size() + " entries, but there are "
+                        + String.join(", and ", wrong)
+                        + ". `executed` must store the entries together with its slot, and `install` must"
+                        + " replace all entries";
     }
 
     private static void addTo(List<String> wrong, int count, String what) {

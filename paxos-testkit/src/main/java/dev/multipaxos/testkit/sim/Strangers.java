@@ -20,9 +20,10 @@ import java.util.function.Consumer;
  * replaced node is lost permanently, so this counts as corruption, which is limited so that the other nodes still form
  * a quorum.
  *
- * <p>After a restart, peers remember only part of what they saw of a storage. A copy is therefore used only when it is
- * so old that the peers' durable state suffices to detect it. A copy that restarts often enough, or that meets a peer
- * whose disk has lost that state, may be admitted. The simulated operator then stops it before it sends anything.
+ * <p>After a restart, peers remember only part of the state that they saw of a storage. A copy is therefore used only
+ * when it is so old that the peers' durable state suffices to detect it. A copy that restarts often enough, or that
+ * meets a peer whose disk has lost that state, may be admitted. The simulated operator then stops it before it sends
+ * any message.
  */
 final class Strangers {
 
@@ -33,7 +34,10 @@ final class Strangers {
     /** A copy of a node's disk from one of its incarnations. */
     private record Copy(SimulatedDisk disk, long life) {}
 
-    /** A copy that was taken in {@code life}, and meets peers in {@code firstContact} with this restart token. */
+    /**
+     * A copy whose boot count was inflated by isolated restarts. It was taken at boot count {@code life}, and first
+     * meets its peers at boot count {@code firstContact}, with the given restart token.
+     */
     private record Inflated(long life, long firstContact, long token) {}
 
     private final Simulation simulation;
@@ -69,7 +73,10 @@ final class Strangers {
         }
     }
 
-    /** Allows an impostor only if enough other nodes remain, and only after bootstrap, which needs more of them. */
+    /**
+     * Allows an impostor only if enough other nodes remain, and only after bootstrap, which needs more nodes than
+     * normal operation.
+     */
     private boolean mayStrike(SimulatedNode node) {
         long others = simulation.nodes().stream()
                 .filter(other -> other != node && other.isSpoiled())
@@ -98,8 +105,8 @@ final class Strangers {
     }
 
     /**
-     * Skips nodes whose state machine has its own store: the store has no old copy, and a disk copy is useless without
-     * one.
+     * Passes an old copy of the node's disk to {@code use}. Skips nodes whose state machine has its own store, because
+     * there is no old copy of the store and the disk copy is useless without it.
      */
     private void withOldCopy(SimulatedNode node, SplittableRandom random, Consumer<SimulatedDisk> use) {
         if (mayStrike(node) && !node.hasStore()) {
@@ -127,7 +134,7 @@ final class Strangers {
                 () -> age(node, random, looks - 1, use));
     }
 
-    /** {@return the copy after so many starts without a peer that its boot count and position pass the original's} */
+    /** {@return the copy, restarted in isolation until its boot count and journal position exceed the original's} */
     private SimulatedDisk startedOften(SimulatedNode node, Copy copy, SplittableRandom random) {
         SimulatedDisk disk = copy.disk.copy();
         IsolatedNode isolated = new IsolatedNode(swarm, node.clock(), random);
@@ -188,8 +195,9 @@ final class Strangers {
         }
         check(
                 by.stranger() != null || !mustKnow(by, node),
-                () -> "identity: node " + by.id() + " lets in node " + node.id() + ", " + stranger + " in life "
-                        + node.bootCount() + ", and knows " + by.facts().pinned(node.id()));
+                () -> "identity: node " + by.id() + " admits node " + node.id() + ", " + stranger + " with boot count "
+                        + node.bootCount() + ", although it has recorded "
+                        + by.facts().pinned(node.id()));
         if (stranger == Stranger.WIPED) {
             return false; // a peer that never met the node may admit it, but it never votes
         }

@@ -77,7 +77,10 @@ record Swarm(
     private static final int FRAME_OVERHEAD_BYTES = 256;
     private static final int VOTERS_SPARE_TWO = 3; // a larger cluster can spare two voters
     private static final int FRAME_BYTES_MAX = 1 << 20;
-    /** Faults that need a fixed membership: a node that loses its disk is not replaced, and the rest are counted. */
+    /**
+     * Faults that need a fixed membership, because a node that loses its disk is not replaced and the simulation counts
+     * the remaining nodes.
+     */
     private static final Set<Fault> WITH_THE_SAME_MEMBERS = EnumSet.of(
             Fault.UPGRADES,
             Fault.ROT,
@@ -187,7 +190,7 @@ record Swarm(
                 quorums,
                 withLeases(parameters, leaseElections, happening.contains(Fault.DRIFT))
                         .withElectionGrowthMax(electionGrowthMax(seed)),
-                // a start scans every segment, so avoid one segment per command
+                // A start scans every segment, so avoid one segment per command.
                 PAGE_BYTES * (pages + largestBytes / 250),
                 limits(
                         random,
@@ -223,43 +226,49 @@ record Swarm(
         return random.nextInt(4) == 0 ? 1 << 20 : clients * 160L + most;
     }
 
-    /** Uses a separate generator. */
+    /** Decides whether the event loops fsync the journals. Uses a separate random generator. */
     private static boolean forcesOnLoop(long seed) {
         return new SplittableRandom(Long.reverse(seed)).nextInt(4) == 0;
     }
 
-    /** Uses a separate generator. Most runs have no election backoff, because rapid elections expose the most bugs. */
+    /**
+     * Chooses the maximum election backoff with a separate random generator. Most runs have no backoff, because rapid
+     * elections expose the most bugs.
+     */
     private static int electionGrowthMax(long seed) {
         SplittableRandom random = new SplittableRandom(Long.rotateLeft(seed, 40));
         return random.nextInt(4) == 0 ? 1 + random.nextInt(8) : 1;
     }
 
-    /** Uses a separate generator. */
+    /** Decides whether the run has upgrades. Uses a separate random generator. */
     private static boolean hasUpgrades(long seed) {
         return new SplittableRandom(Long.rotateLeft(seed, 52)).nextInt(8) == 0;
     }
 
-    /** Uses a separate generator, and is off up to {@link #RECORDED_MAX} so that the recorded seeds still work. */
+    /**
+     * Decides whether the run has leadership transfers. Uses a separate random generator, and is false for seeds up to
+     * {@link #RECORDED_MAX} so that the recorded seeds still work.
+     */
     private static boolean hasHandOvers(long seed) {
         return (seed < 0 || seed > RECORDED_MAX) && new SplittableRandom(Long.rotateLeft(seed, 36)).nextInt(4) == 0;
     }
 
-    /** As {@link #hasHandOvers}. */
+    /** Decides whether the run has foreign state, in the same way as {@link #hasHandOvers}. */
     private static boolean hasForeignState(long seed) {
         return (seed < 0 || seed > RECORDED_MAX) && new SplittableRandom(Long.rotateLeft(seed, 47)).nextInt(4) == 0;
     }
 
-    /** As {@link #hasHandOvers}. */
+    /** Decides whether the run has membership changes, in the same way as {@link #hasHandOvers}. */
     private static boolean hasNewMembers(long seed) {
         return (seed < 0 || seed > RECORDED_MAX) && new SplittableRandom(Long.rotateLeft(seed, 11)).nextInt(8) == 0;
     }
 
-    /** As {@link #hasHandOvers}. */
+    /** Decides whether the run has a witness member, in the same way as {@link #hasHandOvers}. */
     private static boolean hasWitness(long seed) {
         return (seed < 0 || seed > RECORDED_MAX) && new SplittableRandom(Long.rotateLeft(seed, 23)).nextInt(8) == 0;
     }
 
-    /** As {@link #hasHandOvers}. */
+    /** Decides whether the run has zones, in the same way as {@link #hasHandOvers}. */
     private static boolean hasZones(long seed) {
         return (seed < 0 || seed > RECORDED_MAX) && new SplittableRandom(Long.rotateLeft(seed, 17)).nextInt(8) == 0;
     }
@@ -370,7 +379,7 @@ record Swarm(
 
     private static Limits limits(
             SplittableRandom random, int alpha, int chunkBytes, int batchBytesMax, int valueBytesMax) {
-        // As the node's own validation requires, client frames, and at least the members' frames, must fit the largest
+        // The node's validation requires that client frames, and at least the members' frames, can hold the largest
         // value.
         int largestFrame = chunkBytes + Math.max(batchBytesMax, valueBytesMax) + FRAME_OVERHEAD_BYTES;
         boolean tight = random.nextInt(4) == 0;

@@ -24,10 +24,10 @@ enum Theme {
     private static final int DRAWS = 8;
 
     @SuppressWarnings("ImmutableEnumChecker") // made by List.of
-    private final List<Fault> first; // one of these
+    private final List<Fault> first; // A run gets one of these faults.
 
     @SuppressWarnings("ImmutableEnumChecker")
-    private final List<Fault> second; // and one of these
+    private final List<Fault> second; // A run also gets one of these faults.
 
     Theme(List<Fault> first, List<Fault> second) {
         this.first = first;

@@ -31,7 +31,7 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The simulation's invariant checker, which sees the whole cluster at once. It uses only what is reported to it:
+ * The simulation's invariant checker, which has a global view of the cluster. It uses only the events reported to it:
  * durable records, messages, proposals and executions. It counts quorums itself, because the nodes' own counting may be
  * wrong.
  */
@@ -61,7 +61,7 @@ final class Witness {
     private static final class Round {
         private final Ballot ballot;
         private final long number;
-        private final long noted; // the chosen prefix of its leader when it began
+        private final long noted; // the leader's chosen prefix when the round began
         private long followers; // a bit for each follower that acknowledged this round or a later one
 
         Round(Ballot ballot, long number, long noted) {
@@ -71,17 +71,17 @@ final class Witness {
         }
     }
 
-    /** More rounds than are ever in flight at the same time. */
+    /** The number of read rounds kept per leader, which exceeds the number that are ever in flight together. */
     private static final int ROUNDS_KEPT = 32;
 
-    /** What is known of one slot. */
+    /** The known proposals and the executed value of one slot. */
     private static final class Slot {
         final List<Proposal> proposals = new ArrayList<>(2);
 
         @Nullable
         Value executed;
 
-        long hash; // of everything executed up to here
+        long hash; // the hash of all results up to this slot
 
         /** {@return the nodes that have a durable vote at a ballot strictly between these two} */
         long votesBetween(Ballot low, Ballot high) {
@@ -113,7 +113,7 @@ final class Witness {
     private final List<Slot> slots = new ArrayList<>(); // from slot 1 on
     private final Map<Long, Bytes> commands = new HashMap<>(); // submitted commands, by call id
     private final Map<Long, Long> places = new HashMap<>(); // where commands were executed, by the call's id
-    // by call id: the executed prefix when the read was submitted
+    // The executed prefix at the time that each read was submitted, by call id.
     private final Map<Long, Long> reads = new HashMap<>();
     private long executed; // the longest prefix that any node has executed
     private final Load<?, ?> load;
@@ -193,7 +193,7 @@ final class Witness {
         check(
                 slot >= before,
                 () -> "linearizable reads: node " + node + " reads after slot " + slot + ", but slot " + before
-                        + " was executed before it was asked");
+                        + " was executed before the read was submitted");
         load.read(id, slot);
     }
 
@@ -219,11 +219,11 @@ final class Witness {
                         check(
                                 payload.length() >= Long.BYTES
                                         && payload.equals(commands.getOrDefault(Load.id(payload), Bytes.EMPTY)),
-                                () -> "validity: nobody asked for " + command);
+                                () -> "validity: no client submitted " + command);
                     }
                 });
             } catch (WireException e) {
-                throw new AssertionError("validity: these are no commands: " + value, e);
+                throw new AssertionError("validity: the batch cannot be decoded into commands: " + value, e);
             }
         }
     }
@@ -290,7 +290,7 @@ final class Witness {
         check(
                 holds,
                 () -> "safe proposals: " + fresh.value + " is proposed in slot " + number + " at " + fresh.ballot
-                        + ", but the disks of no phase-1 quorum say so");
+                        + ", but no phase-1 quorum's durable state allows this value");
     }
 
     // ---- messages ----
@@ -319,25 +319,25 @@ final class Witness {
             follows(facts.node(), ack);
             check(
                     !ack.ballot().isBelow(facts.promised()),
-                    () -> "only the highest ballot is followed: node " + facts.node() + " says " + message
-                            + ", its disk has promised " + facts.promised());
+                    () -> "only the highest ballot is followed: node " + facts.node() + " sends " + message
+                            + ", but its disk has promised " + facts.promised());
         } else if (message instanceof Message.Holds holds) {
             check(
-                    holds.upTo() <= Math.max(facts.chosenUpTo(), facts.trimmedUpTo()) // trimmed is chosen, too
+                    holds.upTo() <= Math.max(facts.chosenUpTo(), facts.trimmedUpTo()) // trimmed slots are chosen too
                             || facts.snapshots().covers(holds.upTo()),
-                    () -> "durable before said: node " + facts.node() + " says " + message + ", its disk "
-                            + facts.chosenUpTo());
+                    () -> "durable before said: node " + facts.node() + " sends " + message
+                            + ", but its disk records slots as chosen only up to " + facts.chosenUpTo());
             long missing = facts.firstMissing(holds.upTo());
             check(
                     missing == 0,
-                    () -> "durable before said: node " + facts.node() + " says " + message
-                            + ", its disk has no value for" + " slot " + missing + ", and as a snapshot "
+                    () -> "durable before said: node " + facts.node() + " sends " + message
+                            + ", but its disk has no value for slot " + missing + "; snapshot on disk: "
                             + facts.snapshots());
             long done = executedBy.getOrDefault(facts.node(), 0L);
             check(
                     holds.upTo() <= done,
-                    () -> "executed before said: node " + facts.node() + " says " + message + ", but has executed "
-                            + done);
+                    () -> "executed before said: node " + facts.node() + " sends " + message
+                            + ", but has executed only up to slot " + done);
         }
     }
 
@@ -380,8 +380,8 @@ final class Witness {
                                 .anyMatch(round -> round.ballot.equals(ballot)
                                         && round.noted == noted
                                         && count(round.followers | 1L << node, members) >= phase2),
-                () -> "confirmed reads: node " + node + " reads at " + ballot + " what is chosen up to " + noted
-                        + ", but no phase-2 quorum followed it in a round since it knew that");
+                () -> "confirmed reads: node " + node + " reads at ballot " + ballot + " with read index " + noted
+                        + ", but no phase-2 quorum acknowledged a round after it noted that index");
     }
 
     /** {@return whether any node is known to have proposed this value in the slot} */
@@ -403,7 +403,7 @@ final class Witness {
                                 && last.life == facts.lives()
                                 && (fromSlot == 0 || last.fromSlot == 0 || last.fromSlot == fromSlot)),
                 () -> "a ballot is never used again: node " + facts.node() + " uses " + ballot + " from slot "
-                        + fromSlot + " on in life " + facts.lives() + ", after " + last);
+                        + fromSlot + " in incarnation " + facts.lives() + ", after " + last);
         if (last == null
                 || !same
                 || (last.fromSlot == 0 && fromSlot != 0)) { // a sole leader prepares only when members are added
@@ -421,8 +421,9 @@ final class Witness {
             long over = number;
             check(
                     proposal == null || proposal.value.equals(slot.executed),
-                    () -> "a watermark is over the sender's own choices: node " + node + " at " + ballot
-                            + " says it of slot " + over + ", where another value than its own is chosen");
+                    () -> "a watermark is over the sender's own choices: the watermark of node " + node + " at "
+                            + ballot + " covers slot " + over
+                            + ", where the chosen value differs from the node's proposal");
         }
         watermarks.put(node, new Watermark(ballot, Math.max(from, upTo)));
     }
@@ -430,7 +431,7 @@ final class Witness {
     private static void checkPromised(DurableFacts facts, Ballot ballot, Message message) {
         check(
                 !facts.promised().isBelow(ballot),
-                () -> "durable before said: node " + facts.node() + " says " + message + ", its disk has promised "
+                () -> "durable before said: node " + facts.node() + " sends " + message + ", but its disk has promised "
                         + facts.promised());
     }
 
@@ -438,8 +439,8 @@ final class Witness {
         Proposal proposal = slot(slot).at(ballot);
         check(
                 proposal != null && (proposal.votes & 1L << node) != 0,
-                () -> "durable before said: node " + node + " says " + message + ", its disk has no such vote for slot "
-                        + slot);
+                () -> "durable before said: node " + node + " sends " + message
+                        + ", but its disk has no such vote for slot " + slot);
     }
 
     /**
@@ -466,8 +467,8 @@ final class Witness {
                     // a later vote is irrelevant to this promise
                     !vote.isBelow(promise.ballot()) || toldAt.equals(vote),
                     () -> "a promise tells every vote: node " + facts.node() + " promises " + promise.ballot()
-                            + " and tells of slot " + untrue + " a vote at " + toldAt + ", its disk has one at "
-                            + vote);
+                            + " and reports for slot " + untrue + " a vote at " + toldAt
+                            + ", but its disk has a vote at " + vote);
         }
     }
 
@@ -483,12 +484,12 @@ final class Witness {
 
     /** Checks a complete snapshot, taken locally or received from a peer, that is about to become durable. */
     void snapshot(int node, SnapshotStore.Id id, Bytes content) {
-        String who = "node " + node + " makes durable";
+        String who = "node " + node + " persists";
         try (InputStream in = new ByteArrayInputStream(content.toArray())) {
             SnapshotPart.Header header = SnapshotCodec.readHeader(in);
             check(
                     header.slot() == id.slot() && header.slot() <= executed,
-                    () -> "snapshots: " + who + " " + id + ", which says " + header + "; " + executed
+                    () -> "snapshots: " + who + " " + id + ", whose header is " + header + "; " + executed
                             + " slots were executed");
             for (int i = 0; i < header.configurations(); i++) {
                 SnapshotCodec.readConfiguration(in);
@@ -497,7 +498,7 @@ final class Witness {
             Register due = registers.floorEntry(id.slot()).getValue();
             check(
                     due.equals(header.register()) || (due.version() == 0 && header.register() == null),
-                    () -> "snapshots: " + who + " " + header + "; due are the members " + due);
+                    () -> "snapshots: " + who + " " + header + "; expected members " + due);
             sessions.mustBeWhole(who, header, in);
             ObservedMachine.State state = ObservedMachine.State.read(in);
             checkHash(who + " a snapshot", id.slot(), state.hash());
@@ -520,8 +521,11 @@ final class Witness {
     private void checkHash(String who, long number, long hash) {
         check(
                 number > 0 && number <= executed && slot(number).hash == hash,
-                () -> "snapshots: " + who + " of slot " + number + " with state " + Long.toHexString(hash) + "; it is "
-                        + (number <= executed ? Long.toHexString(slot(number).hash) : "not executed"));
+                () -> "snapshots: " + who + " of slot " + number + " with state " + Long.toHexString(hash)
+                        + "; expected "
+                        + (number <= executed
+                                ? Long.toHexString(slot(number).hash)
+                                : "none, because the slot is not executed"));
     }
 
     // ---- execution ----
@@ -536,8 +540,8 @@ final class Witness {
                 own == null
                         || count(own.votes, deciding(number))
                                 >= deciding(number).quorums().phase2(),
-                () -> "votes are counted for one ballot: node " + node + " takes slot " + number + " for chosen at "
-                        + ballot + ", but no phase-2 quorum has voted at it");
+                () -> "votes are counted for one ballot: node " + node + " considers slot " + number + " chosen at "
+                        + ballot + ", but no phase-2 quorum has voted at that ballot");
     }
 
     /** Checks a value that a node considers chosen and is about to execute. */
@@ -560,12 +564,13 @@ final class Witness {
         }
     }
 
-    /** Checks that in a slot that it has executed, or is about to, a node votes only for the chosen value. */
+    /** Checks that a node votes only for the chosen value in a slot that it has executed or is about to execute. */
     void votesForChoice(int node, Record.Accepted vote) {
         Value chosen = slot(vote.slot()).executed;
         check(
                 vote.value().equals(chosen),
-                () -> "a choice stays: node " + node + " says " + vote + ", but knows that " + chosen + " is chosen");
+                () -> "a choice stays: node " + node + " records " + vote + ", but knows that " + chosen
+                        + " is chosen");
     }
 
     private void checkChosen(String who, long number, Value value) {

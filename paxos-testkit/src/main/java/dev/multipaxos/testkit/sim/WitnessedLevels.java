@@ -20,7 +20,8 @@ final class WitnessedLevels {
     private final int nodes;
     private final Observer observer;
     private final Map<Integer, Levels> own =
-            new HashMap<>(); // What each node supports, or did in its last incarnation. It never decreases.
+            // The levels that each node supports, or supported in its last incarnation. They never decrease.
+            new HashMap<>();
     private final List<Levels> behind = new ArrayList<>(); // the levels after each slot, from slot 0
 
     /** Starts with the levels that are needed to read the bootstrap configuration. */
@@ -41,8 +42,8 @@ final class WitnessedLevels {
         if (raised != null) {
             check(
                     own.size() == nodes && own.values().stream().allMatch(levels -> levels.covers(raised)),
-                    () -> "versions: the log is to say that every member can read " + raised + "; they can read "
-                            + own);
+                    () -> "versions: a proposal records that every member supports " + raised
+                            + ", but the members support " + own);
         }
     }
 
@@ -70,11 +71,11 @@ final class WitnessedLevels {
         int due = behind.get((int) slot).version();
         check(
                 version == due,
-                () -> "versions: node " + node + " executes slot " + slot + " at version " + version + ", it is "
+                () -> "versions: node " + node + " executes slot " + slot + " at version " + version + "; expected "
                         + due);
         check(
                 version <= own.getOrDefault(node, Levels.NONE).version(),
-                () -> "versions: node " + node + ", which can read " + own.get(node) + ", executes slot " + slot
+                () -> "versions: node " + node + ", which supports " + own.get(node) + ", executes slot " + slot
                         + ", which may need version " + version);
     }
 
@@ -88,6 +89,6 @@ final class WitnessedLevels {
     /** Checks that a snapshot records the levels in effect after its slot. */
     void mustBe(String who, SnapshotPart.Header header) {
         Levels due = behind.get((int) header.slot());
-        check(header.levels().equals(due), () -> "snapshots: " + who + " " + header + "; due are the levels " + due);
+        check(header.levels().equals(due), () -> "snapshots: " + who + " " + header + "; expected levels " + due);
     }
 }

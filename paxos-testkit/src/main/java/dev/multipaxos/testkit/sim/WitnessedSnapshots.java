@@ -70,7 +70,8 @@ final class WitnessedSnapshots implements SnapshotStore {
                 checksum.update(bytes.toByteBuffer());
                 Id expected = new Id(group, slot, bytes.length(), (int) checksum.getValue());
                 witness.snapshot(facts.node(), expected, bytes);
-                facts.snapshots().commits(expected, bytes); // first, because a failed commit may still take effect
+                // Record it first, because a failed commit may still take effect.
+                facts.snapshots().commits(expected, bytes);
                 Id id = writer.commit();
                 durable.accept(id);
                 return id;
@@ -94,7 +95,7 @@ final class WitnessedSnapshots implements SnapshotStore {
 
     @Override
     public void settle(Id id) throws StorageException {
-        facts.snapshots().settles(id); // first, because a failed call may still take effect
+        facts.snapshots().settles(id); // Check it first, because a failed call may still take effect.
         store.settle(id);
         facts.snapshots().isDurable(id);
     }

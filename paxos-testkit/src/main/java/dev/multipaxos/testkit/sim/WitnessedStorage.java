@@ -96,7 +96,8 @@ final class WitnessedStorage extends PassingStorage {
             facts.saysInstalled(installed.slot());
         }
         facts.append(new JournalMatch.Appended(
-                kind, slotFrom, slotTo, Bytes.wrap(bytes))); // first, because a failed append may still take effect
+                // Record it first, because a failed append may still take effect.
+                kind, slotFrom, slotTo, Bytes.wrap(bytes)));
         super.append(group, kind, slotFrom, slotTo, promisedRound, promisedNode, head, body);
     }
 
@@ -114,7 +115,7 @@ final class WitnessedStorage extends PassingStorage {
 
     @Override
     public void trim(int group, long upTo, long restatedFrom, long keepBytes) throws StorageException {
-        facts.trims(upTo, restatedFrom); // first, as above
+        facts.trims(upTo, restatedFrom); // Record it first, because a failed trim may still take effect.
         super.trim(group, upTo, restatedFrom, keepBytes);
         facts.trimmed(upTo);
         witnessForced(); // a trim syncs all earlier records first

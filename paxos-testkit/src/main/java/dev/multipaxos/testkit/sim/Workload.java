@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * <ul>
  *   <li>every node returns the same result for a command, in every incarnation;
  *   <li>a machine restored from a snapshot behaves like the captured one, even if the snapshot was written later;
- *   <li>{@link StateMachine#query} changes nothing;
+ *   <li>{@link StateMachine#query} does not change the state;
  *   <li>no method throws;
  *   <li>the codecs decode their own output.
  * </ul>
