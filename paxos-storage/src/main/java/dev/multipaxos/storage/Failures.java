@@ -81,7 +81,8 @@ final class Failures {
                 file + " is encrypted with key '" + id + "', "
                         + (hasKeys
                                 ? "which is not among the keys of this storage. Put it back there."
-                                : "and the storage was opened without keys. Open it with FileStorage.at(directory, keys).")
+                                : "and the storage was opened without keys. Open it with"
+                                        + " FileStorage.at(directory, keys).")
                         + " Nothing was changed.",
                 null);
     }

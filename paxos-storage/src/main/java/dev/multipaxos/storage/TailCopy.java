@@ -8,7 +8,7 @@ import java.nio.ByteBuffer;
 /**
  * Moves the tail of the journal, which no sync mark covers, to a new segment. After a failed fsync, the operating
  * system may treat pages as written although they are not. Neither another fsync nor rewriting the same bytes in place
- * repairs that (docs/internals/storage.md, "What a start does"). Only writing to a new file is reliable.
+ * repairs that (docs/internals/storage.md, "Recovery at startup"). Only writing to a new file is reliable.
  *
  * <p>The old segment ends where its sync marks end, and the data after that is never read again. The new segment
  * continues from there, with the same journal positions, batch numbers and marks. Only the CRCs differ, because they

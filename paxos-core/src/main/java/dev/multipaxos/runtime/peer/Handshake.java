@@ -383,7 +383,8 @@ public final class Handshake {
                     + " belongs to another cluster that was bootstrapped with the same configuration:"
                     + " its instance id is " + hex(member.instanceId()) + ", and that of node " + identity.node()
                     + " is " + hex(instanceId())
-                    + ". One of the two runs on a data directory of the other cluster: stop that node, and keep its directory";
+                    + ". One of the two runs on a data directory of the other cluster: stop that node, and keep"
+                    + " its directory";
         } else if (member.from() == identity.node()) {
             return "duplicate node id: the peer claims to be node " + member.from() + ", with storage "
                     + hex(member.storageId()) + ", but this node has the same id, with storage "

@@ -171,7 +171,8 @@ public final class Snapshots {
                     apply.executedUpTo(),
                     new IllegalStateException(
                             "the log under the old keys must stay, because `restore` has failed or has"
-                                    + " not read all of a snapshot. Correct `writeTo` or `restore`, and restart the node"));
+                                    + " not read all of a snapshot. Correct `writeTo` or `restore`, and restart"
+                                    + " the node"));
             return;
         }
         asked.add(call);
