@@ -57,7 +57,7 @@ final class WriteCommands {
         }
     }
 
-    @Command(name = "append", description = "Adds to the end of a value.")
+    @Command(name = "append", description = "Appends to a value.")
     static final class Append implements Callable<Integer> {
         @Mixin
         private Connection connection;

@@ -26,9 +26,9 @@ final class Audit {
     List<String> run(Books books, Tally tally) throws InterruptedException {
         List<String> wrong = new ArrayList<>();
         awaitRest(); // Check this first, because a transaction would clean up any keys that a dead client still holds.
-        Books.Closing closing = patience.get("the total by a transaction", () -> Optional.of(books.closing()));
+        Books.Closing closing = patience.get("a transaction to read the total", () -> Optional.of(books.closing()));
         if (closing.total().addsUp()) {
-            out.println("the total by a transaction: " + closing.total());
+            out.println("the total read by a transaction: " + closing.total());
         } else {
             wrong.add("a transaction read the total " + closing.total());
         }

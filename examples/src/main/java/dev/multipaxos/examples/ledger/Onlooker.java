@@ -66,7 +66,7 @@ final class Onlooker implements AutoCloseable {
         Books.Total total = books.total();
         unprinted.set(total);
         if (!total.addsUp()) {
-            throw new Wrong("a view has the total " + total);
+            throw new Wrong("a view read the total " + total);
         }
         views.incrementAndGet();
     }
