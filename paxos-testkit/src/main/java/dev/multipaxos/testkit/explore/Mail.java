@@ -130,7 +130,7 @@ final class Mail {
     }
 
     /**
-     * Returns whether a message can never again have a relevant effect, in whatever order the other messages arrive.
+     * Returns whether a message can never again have a relevant effect, regardless of the order of the other messages.
      *
      * @param sender the current state of the sender
      * @param receiver the current state of the receiver

@@ -95,7 +95,7 @@ final class Circles {
         return best;
     }
 
-    /** Searches breadth first. A junction adds nothing to the length, so it goes to the front of the queue. */
+    /** Searches breadth first. A junction does not add to the length, so it goes to the front of the queue. */
     private List<Arrow> from(int start, int shorterThan) {
         Deque<Integer> queue = new ArrayDeque<>();
         queue.add(start);

@@ -35,7 +35,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
  * </table>
  *
  * <p>A seed produces a different run when this library, the workload or these numbers change. A seed that found a bug
- * is therefore not a regression test. Write a test that reproduces what the failure message describes.
+ * is therefore not a regression test. Write a test that reproduces the scenario in the failure message.
  */
 @Documented
 @Target({ElementType.METHOD, ElementType.ANNOTATION_TYPE})

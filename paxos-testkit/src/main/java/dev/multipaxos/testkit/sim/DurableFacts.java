@@ -15,7 +15,7 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A model of what one node's disk must contain across all its runs: the appended records, how many of them were synced,
+ * The expected content of one node's disk across all its runs: the appended records, how many of them were synced,
  * and the state that they imply.
  */
 final class DurableFacts {
@@ -251,7 +251,7 @@ final class DurableFacts {
         chosenUpTo = Math.max(chosenUpTo, slot);
     }
 
-    /** Checks the recovered state against what was durable before, and records coverage. */
+    /** Checks the recovered state against the state that was durable before, and records coverage. */
     void mustBeFound(SimulatedNode node, Observer observer) {
         check(
                 node.replica().chosenUpTo() >= trimmedUpTo(),

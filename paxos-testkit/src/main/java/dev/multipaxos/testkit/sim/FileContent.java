@@ -6,8 +6,8 @@ import java.util.List;
 import java.util.SplittableRandom;
 
 /**
- * The content of one simulated file: what a reader sees, what was synced, and where the disk silently differs from
- * that.
+ * The content of one simulated file: the bytes that a reader sees, the synced bytes, and the places where the disk
+ * silently differs from them.
  *
  * <p><b>Where corruption is injected.</b> A journal cannot distinguish a torn tail from a last batch that is corrupted
  * before any mark follows it ({@code docs/internals/storage.md}, Limits). A journal is therefore corrupted only below

@@ -119,7 +119,7 @@ final class SimulatedNetwork {
         release();
     }
 
-    /** {@return the maximum time that a message is in flight when nothing is clogged} */
+    /** {@return the maximum time that a message is in flight when no node is clogged} */
     long lifeMicros() {
         return (long) swarm.delayMicros() * (REORDERED_DELAYS + DUPLICATE_DELAYS);
     }

@@ -35,8 +35,8 @@ final class SimulatedWiring implements Wiring {
     private final ObservedMachine machine;
     private final Observer observer;
     private final OutageCheck outages;
-    private long
-            logMillis; // The latest log time that the node has executed or proposed, or its wall clock time at startup.
+    // The latest log time that the node has executed or proposed, or its wall clock time at startup.
+    private long logMillis;
     private long logNanos; // the node's monotonic time when logMillis was set
     private boolean renewed; // Whether the node has renewed the sessions since its timestamps last jumped ahead.
     private long chosenUpTo; // the last slot passed on for execution in this incarnation
