@@ -18,29 +18,31 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Runs a transaction until nobody has changed what it relied on between its rehearsal and its turn in the log. */
+/**
+ * Retries a transaction until the data that it relied on is unchanged between its trial run and its slot in the log.
+ */
 final class Attempts {
     static final int MAX = 50;
     private static final long PAUSE_NANOS = TimeUnit.MICROSECONDS.toNanos(100);
     private static final long PAUSE_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(50);
 
-    private static final int QUEUED_AFTER = 3; // attempts
-    private static final long TURN_MILLIS = 2_000; // to wait for at most: whoever has it may wait for a leader
+    private static final int QUEUED_AFTER = 3; // failed attempts
+    // The wait is bounded, because the lock holder may be waiting for a leader.
+    private static final long TURN_MILLIS = 2_000;
 
     private final LongAdder conflicts = new LongAdder();
     private final ReentrantLock turn = new ReentrantLock(true);
 
-    /** {@return how often a transaction had to run again} */
+    /** {@return the number of transaction retries} */
     long conflicts() {
         return conflicts.sum();
     }
 
     /**
-     * What one attempt found.
-     *
-     * @param result for the caller
-     * @param commit what is to be written; null if there is nothing
-     * @param answer what became of that
+     * The outcome of one attempt.
+     * @param result the result for the caller
+     * @param commit the command to propose; null if there are no writes
+     * @param answer the result of that command
      */
     record Attempt<T extends @Nullable Object>(
             T result, @Nullable Commit commit, Answer answer) {
@@ -64,22 +66,25 @@ final class Attempts {
             Supplier<CompletableFuture<Attempt<T>>> rehearse, Function<Request, CompletableFuture<Answer>> propose) {
         List<Step> refused = List.of();
         for (int attempt = 1; ; attempt++) {
-            // The command leaves where the rehearsal ended: the caller wakes up once, and not twice.
+            // The command is proposed on the thread that finished the trial run, so the caller wakes up only once.
             Attempt<T> ended = await(rehearse.get().thenCompose(found -> proposed(found, propose)));
             Answer answer = ended.answer();
             Commit commit = ended.commit();
             if (commit == null || answer.hasCommitted()) {
                 return ended.result();
             } else if (answer.hasRefused() && commit.getStepsList().equals(refused)) {
-                // The same rows held when they were tried out, twice. So it is not others who are in the way.
+                // The same steps passed the trial run and were refused twice, so concurrent transactions are not the
+                // cause.
                 throw new SqlException.Constraint(
-                        answer.getRefused() + ". Each row is checked as it is written: if a statement writes several"
-                                + " rows that refer to each other, write them one by one: insert the referred ones first, and delete them last",
+                        answer.getRefused()
+                                + ". Each row is checked as it is written: if a statement writes several rows that"
+                                + " refer to each other, write them one by one: insert the referenced rows first, and"
+                                + " delete them last",
                         null);
             } else if (attempt == MAX) {
-                throw new SqlException.Conflict("others were quicker " + MAX + " times: " + answer.getConflict()
-                        + answer.getRefused()
-                        + ". Nothing has taken effect. Try again later, or touch fewer rows that others need");
+                throw new SqlException.Conflict("the transaction conflicted with others " + MAX + " times: "
+                        + answer.getConflict() + answer.getRefused()
+                        + ". Nothing has taken effect. Try again later, or access fewer contended rows");
             }
             conflicts.increment();
             refused = answer.hasRefused() ? commit.getStepsList() : List.of();
@@ -99,13 +104,16 @@ final class Attempts {
         try {
             answer = propose.apply(Request.newBuilder().setCommit(commit).build());
         } catch (IllegalArgumentException e) {
-            throw new SqlException.Refused(
-                    "the transaction changes too much at once: " + e.getMessage() + ". Cut it into several");
+            throw new SqlException.Refused("the transaction changes too much data: " + e.getMessage()
+                    + ". Split it into several transactions");
         }
         return answer.thenApply(said -> new Attempt<>(found.result(), commit, said));
     }
 
-    /** Those who have lost several times go on one after the other, so that they do not disturb each other for ever. */
+    /**
+     * Acquires the lock that serializes transactions after several conflicts, so that they cannot keep conflicting with
+     * each other. Returns whether this thread holds the lock.
+     */
     private boolean hasTurn() {
         if (turn.isHeldByCurrentThread()) {
             return true;
@@ -118,13 +126,13 @@ final class Attempts {
         }
     }
 
-    /** Those who disturb each other come back at different times. */
+    /** Backs off for a random time, so that conflicting transactions retry at different times. */
     private static void pause(int attempt) {
         long most = Backoff.delay(PAUSE_NANOS, PAUSE_NANOS_MAX, attempt);
         LockSupport.parkNanos(ThreadLocalRandom.current().nextLong(most));
     }
 
-    /** Waits for an answer, which comes by its deadline. */
+    /** Waits for a future, which completes by its call's deadline. */
     static <T extends @Nullable Object> T await(CompletableFuture<T> answer) {
         try {
             return answer.join();

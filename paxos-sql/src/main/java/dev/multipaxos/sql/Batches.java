@@ -12,13 +12,13 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
 
-/** Runs a client's batch on a member, and turns what comes of it into an answer and back. */
+/** Runs a client's batch on a member, and converts its outcome to and from a response. */
 final class Batches {
     private static final int ANSWER_BYTES = 1 << 20;
 
     private Batches() {}
 
-    /** Tries a batch out. Whatever is wrong with it is the answer. */
+    /** Runs a batch speculatively. Any failure is returned in the response. */
     static Answer rehearse(SqlStateMachine machine, Rehearse batch) {
         Rehearsed<List<Result>> rehearsed = machine.rehearse(batch.getReadOnly(), sql -> run((Rehearsal) sql, batch));
         Throwable thrown = rehearsed.thrown();
@@ -47,8 +47,8 @@ final class Batches {
                 Row row = Row.newBuilder().addAllCells(cells).build();
                 bytes += row.getSerializedSize();
                 if (bytes > ANSWER_BYTES) {
-                    throw new SqlException.Refused("the rows that the batch gives have more than " + ANSWER_BYTES
-                            + " bytes: ask for fewer at a time, with LIMIT and WHERE id > the last one");
+                    throw new SqlException.Refused("the batch returns more than " + ANSWER_BYTES
+                            + " bytes of rows: fetch fewer at a time, with LIMIT and WHERE id > the last id");
                 }
                 result.addRows(row);
             }
@@ -62,11 +62,9 @@ final class Batches {
         boolean gives = outcome.checked(statement.getQuery()).givesRows();
         long rows = gives ? outcome.rows().size() : outcome.changed();
         if (statement.hasExpectedRows() && statement.getExpectedRows() != rows) {
-            throw new SqlException.UnexpectedRows(
-                    "statement " + (index + 1) + " " + (gives ? "found " : "changed ") + rows
-                            + " rows, and had to " + (gives ? "find " : "change ") + statement.getExpectedRows()
-                            + ": nothing has taken effect ("
-                            + SqlText.shown(statement.getSql()) + ")");
+            throw new SqlException.UnexpectedRows("statement " + (index + 1) + " " + (gives ? "found " : "changed ")
+                    + rows + " rows, but was expected to " + (gives ? "find " : "change ") + statement.getExpectedRows()
+                    + ": nothing has taken effect (" + SqlText.shown(statement.getSql()) + ")");
         }
     }
 
@@ -85,7 +83,7 @@ final class Batches {
                 .build();
     }
 
-    /** {@return what a client's caller is told} */
+    /** {@return the exception that the client throws for a failure} */
     static SqlException exception(Failure failure) {
         return switch (failure.getKind()) {
             case CONSTRAINT -> new SqlException.Constraint(failure.getMessage(), null);

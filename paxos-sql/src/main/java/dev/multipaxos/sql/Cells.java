@@ -14,11 +14,11 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Values as SQLite has them: whole numbers, floating-point numbers, texts, bytes and NULL. */
+/** Converts SQLite values: integers, floating-point numbers, text, blobs and NULL. */
 final class Cells {
     static final Cell NULL = Cell.getDefaultInstance();
     static final int DIGEST_BYTES = 16;
-    private static final int SHOWN = 60; // characters of a text in a message
+    private static final int SHOWN = 60; // the maximum characters of a string in a message
 
     private Cells() {}
 
@@ -27,7 +27,7 @@ final class Cells {
     }
 
     static Cell of(double value) {
-        return Double.isNaN(value) ? NULL : Cell.newBuilder().setReal(value).build(); // as SQLite takes it
+        return Double.isNaN(value) ? NULL : Cell.newBuilder().setReal(value).build(); // SQLite stores NaN as NULL.
     }
 
     static Cell of(String value) {
@@ -39,9 +39,8 @@ final class Cells {
     }
 
     /**
-     * Takes what an application gives as an argument.
-     *
-     * @throws IllegalArgumentException if SQLite has no such values; the message says what to give instead
+     * Converts an application's argument.
+     * @throws IllegalArgumentException if SQLite has no such type; the message lists the supported types
      */
     static Cell ofArgument(@Nullable Object argument) {
         if (argument == null) {
@@ -61,12 +60,13 @@ final class Cells {
             return of(bytes);
         }
         throw new IllegalArgumentException(
-                "an argument is a " + argument.getClass().getName()
-                        + ", which SQLite does not have: give a number, a text, a byte[], a boolean or null. Money is best kept as"
-                        + " a whole number of cents, a time as the text of an Instant or as its milliseconds");
+                "an argument has the type " + argument.getClass().getName()
+                        + ", which SQLite does not support: pass a number, a string, a byte[], a boolean or null."
+                        + " Store money as an integer number of cents, and a time as the text of an Instant or as its"
+                        + " milliseconds");
     }
 
-    /** Takes several. Whoever writes {@code update(sql, null)} means one NULL, and gives no array at all. */
+    /** Converts several arguments. The call {@code update(sql, null)} passes a null array, which means one NULL. */
     static List<Cell> ofArguments(@Nullable Object @Nullable ... arguments) {
         if (arguments == null) {
             return List.of(NULL);
@@ -96,7 +96,7 @@ final class Cells {
         return values;
     }
 
-    /** {@return a value for people, shortened} */
+    /** {@return a shortened, human-readable form of a value} */
     static String describe(@Nullable Object value) {
         if (value instanceof byte[] bytes) {
             return "a blob of " + bytes.length + " bytes";
@@ -116,7 +116,7 @@ final class Cells {
         }
     }
 
-    /** Binds some from the first place on. */
+    /** Binds values to the parameters, starting with the first. */
     static void bind(PreparedStatement statement, List<Cell> cells) throws SQLException {
         for (int i = 0; i < cells.size(); i++) {
             bind(statement, i + 1, cells.get(i));
@@ -134,13 +134,13 @@ final class Cells {
         } else if (value instanceof byte[] bytes) {
             return of(bytes);
         }
-        return rows.wasNull() ? NULL : of(new byte[0]); // the driver has null for no bytes, too
+        return rows.wasNull() ? NULL : of(new byte[0]); // The driver also returns null for an empty blob.
     }
 
-    /** {@return bytes that are not NULL} */
+    /** {@return the value of a blob column that is not NULL} */
     static Bytes bytes(ResultSet rows, int column) throws SQLException {
         byte[] bytes = rows.getBytes(column);
-        return bytes == null ? Bytes.EMPTY : Bytes.wrap(bytes); // the driver has null for no bytes, too
+        return bytes == null ? Bytes.EMPTY : Bytes.wrap(bytes); // The driver also returns null for an empty blob.
     }
 
     static List<Cell> readRow(ResultSet rows, int columns) throws SQLException {
@@ -151,7 +151,7 @@ final class Cells {
         return cells;
     }
 
-    /** {@return what tells a row from any other: the types and values of its columns, digested} */
+    /** {@return a digest of the types and values of a row's columns} */
     static ByteString digest(List<Cell> row) {
         MessageDigest digest = sha256();
         ByteBuffer number = ByteBuffer.allocate(1 + Long.BYTES);
@@ -159,7 +159,8 @@ final class Cells {
             byte type = (byte) cell.getValueCase().getNumber();
             switch (cell.getValueCase()) {
                 case INTEGER -> number.put(type).putLong(cell.getInteger());
-                case REAL -> number.put(type).putLong(Double.doubleToLongBits(cell.getReal() + 0.0)); // -0.0 is 0.0
+                // Adding 0.0 normalizes -0.0.
+                case REAL -> number.put(type).putLong(Double.doubleToLongBits(cell.getReal() + 0.0));
                 case TEXT -> number.put(type).putLong(cell.getTextBytes().size());
                 case BLOB -> number.put(type).putLong(cell.getBlob().size());
                 case VALUE_NOT_SET -> number.put(type).putLong(0);
@@ -179,7 +180,7 @@ final class Cells {
         try {
             return MessageDigest.getInstance("SHA-256");
         } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("every Java has SHA-256", e);
+            throw new IllegalStateException("SHA-256 is missing, although every Java platform must provide it", e);
         }
     }
 }

@@ -14,8 +14,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Decides in the order of the log whether a transaction may take effect, and lets it. Every member comes to the same
- * answer, since all that it looks at is replicated: the command, the rows, the schema, and when tables changed last.
+ * Decides in log order whether a transaction may commit, and applies its writes. Every member reaches the same
+ * decision, because all inputs are replicated: the command, the rows, the schema, and the slot of each table's last
+ * change.
  */
 final class Certification {
     private static final Logger LOG = LoggerFactory.getLogger(Certification.class);
@@ -32,9 +33,9 @@ final class Certification {
     }
 
     /**
-     * Carries a transaction out, or says why not.
-     *
-     * @throws SQLException if this member's database fails; that is nobody else's answer, so the node must stop
+     * Applies a transaction, or returns why it was rejected.
+     * @throws SQLException if this member's database fails; other members would not get that result, so the node must
+     *     stop
      */
     Answer execute(long slot, Schema schema, Commit commit) throws SQLException {
         if (commit.getSchema() != schema.number()) {
@@ -78,21 +79,21 @@ final class Certification {
         return null;
     }
 
-    /** A transaction follows the migrations that its member had applied, so this member should have them, too. */
+    /** Logs an error if this member lacks a migration that the transaction's member had already applied. */
     private void reportMissingMigration(long slot, Schema schema, Commit commit) {
         if (commit.getSchema() > schema.number() && commit.getSchema() != reportedSchema) {
             reportedSchema = commit.getSchema();
             LOG.error(
-                    "members differ: the transaction in slot {} ran after {} migrations, but this member has applied {}."
-                            + " Compare the table paxos_migration on all members, and replace the members that differ"
-                            + " from the majority",
+                    "replicas have diverged: the transaction in slot {} ran after {} migrations, but this"
+                            + " member has applied {}. Compare the table paxos_migration on all members, and replace"
+                            + " the members that differ from the majority",
                     slot,
                     commit.getSchema(),
                     schema.number());
         }
     }
 
-    /** A member's rehearsal makes no such command; a client of its own making might. */
+    /** Validates a command. A member's trial run never produces an invalid command, but a custom client might. */
     private static @Nullable String problem(Schema schema, Commit commit) {
         int tables = schema.tables().size();
         for (int table : commit.getReliedOnList()) {
@@ -132,7 +133,7 @@ final class Certification {
     }
 
     private Answer write(long slot, Schema schema, List<Step> steps) throws SQLException {
-        // One row is all or nothing by itself. A cascade that fails need not be.
+        // A single-row write is atomic by itself, but a failed cascade may not be.
         boolean several = steps.size() > 1
                 || steps.stream()
                         .anyMatch(step -> step.getDeleted()
@@ -174,7 +175,8 @@ final class Certification {
         if (!step.hasKey()) {
             run(table.insert(), step.getValuesList(), List.of());
         } else if (step.getDeleted()) {
-            run(table.delete(), List.of(), step.getKey().getCellsList()); // a foreign key may have done it already
+            // A foreign key action may already have deleted the row.
+            run(table.delete(), List.of(), step.getKey().getCellsList());
         } else if (step.getColumnsCount() > 0) {
             run(
                     table.update(step.getColumnsList()),

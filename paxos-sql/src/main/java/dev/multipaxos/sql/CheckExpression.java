@@ -104,7 +104,7 @@ final class CheckExpression {
         }
     }
 
-    /** SQLite accepts the name of a function in quotes, too. */
+    /** SQLite also accepts a quoted function name. */
     private boolean isCall(int index, Set<String> functions) {
         Token token = tokens.get(index);
         return token.isName() && tokens.get(index + 1).isOther("(") && functions.contains(lowerCase(token));
@@ -127,7 +127,9 @@ final class CheckExpression {
         return !timeValues.isEmpty() || !omittedTimeValues.isEmpty();
     }
 
-    /** {@return a part whose value differs between members and is not in the log either; null if there is none} */
+    /**
+     * {@return a part whose value differs between members and cannot be derived from the log; null if there is none}
+     */
     @Nullable
     String irreproduciblePart() {
         for (int i = open + 1; i < close; i++) {

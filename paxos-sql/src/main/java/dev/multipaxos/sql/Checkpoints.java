@@ -11,27 +11,28 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Brings what was committed to the disk, on a thread of its own: commits force nothing. A slot is durable once SQLite's
- * log was forced behind it. Then what is in the log moves into the file, as far as no reader still needs the file as it
- * is.
+ * Makes committed slots durable on a background thread, because commits do not fsync. A slot is durable once SQLite's
+ * write-ahead log (WAL) has been synced after its commit. The WAL is then checkpointed into the database file, as far
+ * as the open readers allow.
  */
 final class Checkpoints {
     private static final Logger LOG = LoggerFactory.getLogger(Checkpoints.class);
     static final long INTERVAL_NANOS = 1_000_000_000L;
-    private static final long PAGES_MAX = 16 << 10; // in SQLite's log, 64 MiB, before the writer begins it anew
-    private static final long PAGES_LEFT = PAGES_MAX / 16; // that the writer may have to move for that
-    private static final int READERS_MILLIS = 20; // that the writer waits for readers to end: most of them are quick
+    private static final long PAGES_MAX = 16 << 10; // the WAL size (64 MiB) above which the writer restarts the WAL
+    // the most pages that the writer may have to copy for a restart
+    private static final long PAGES_LEFT = PAGES_MAX / 16;
+    private static final int READERS_MILLIS = 20; // how long the writer waits for readers, most of which are short
 
     private final long intervalNanos;
     private final Moments moments;
     private final Readers readers;
     private final Thread thread = new Thread(this::run, "paxos-sql-checkpoint");
 
-    private volatile long committed; // by the apply thread
+    private volatile long committed; // written by the apply thread
     private volatile long durable;
-    private volatile boolean isLong; // SQLite's log
+    private volatile boolean isLong; // whether the WAL should be restarted
     private volatile boolean closed;
-    private Path file; // guarded by this, and so is each checkpoint: no file changes in the middle of one
+    private Path file; // Guarded by this. Checkpoints also hold the lock, so the file cannot change during one.
 
     Checkpoints(Path file, long slot, long intervalNanos, Readers readers, Moments moments) {
         this.intervalNanos = intervalNanos;
@@ -43,7 +44,7 @@ final class Checkpoints {
         thread.start();
     }
 
-    /** {@return the last slot that no power loss takes back} */
+    /** {@return the last slot that survives a power loss} */
     long durableSlot() {
         return durable;
     }
@@ -52,12 +53,12 @@ final class Checkpoints {
         committed = slot;
     }
 
-    /** {@return whether the writer should have SQLite's log begin anew} */
+    /** {@return whether the writer should restart the WAL} */
     boolean isLogLong() {
         return isLong;
     }
 
-    /** Another file is the database; it is forced. */
+    /** Switches to a new database file, which is already synced. */
     synchronized void become(Path next, long slot) {
         file = next;
         committed = slot;
@@ -75,7 +76,7 @@ final class Checkpoints {
         }
     }
 
-    /** Moves SQLite's log into the file. That it fails costs nothing but the space of the logs. */
+    /** Syncs the WAL and copies it into the database file. A failure only costs disk space for the logs. */
     synchronized void checkpoint() {
         long slot = committed;
         try (Connection connection = Connections.writer(file)) {
@@ -90,15 +91,15 @@ final class Checkpoints {
             }
             moments.reached("a checkpoint is done");
         } catch (SQLException e) {
-            LOG.warn("{} cannot be brought to the disk now: {}", file, Connections.says(e));
+            LOG.warn("cannot checkpoint {}: {}", file, Connections.says(e));
         } catch (IOException e) {
-            LOG.warn("{} cannot be brought to the disk now", file, e);
+            LOG.warn("cannot checkpoint {}", file, e);
         }
     }
 
     /**
-     * Has SQLite's log begin anew. That needs a moment without readers, which may never come by itself if there are
-     * many. No reader begins meanwhile, since they do on this thread, the writer's.
+     * Restarts the WAL. This requires a moment without readers, which may never occur by chance under heavy read load.
+     * No reader can begin during the wait, because readers begin on this thread, which is the writer's.
      */
     void begin(Connection writer) throws SQLException {
         isLong = false;

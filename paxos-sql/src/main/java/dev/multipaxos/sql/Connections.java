@@ -12,11 +12,11 @@ import org.sqlite.SQLiteConfig;
 import org.sqlite.SQLiteErrorCode;
 import org.sqlite.SQLiteException;
 
-/** How connections to a database file are opened, and what SQLite's errors mean. */
+/** Opens connections to a database file and classifies SQLite's errors. */
 final class Connections {
     private static final int CACHE_KIB = 32 << 10;
     private static final int MESSAGE_CHARS = 2_000;
-    static final int BUSY_MILLIS = 10_000; // while another connection repairs the file after a crash
+    static final int BUSY_MILLIS = 10_000; // allows another connection to recover the file after a crash
 
     /** The messages of SQLITE_ERROR that depend on the member's build of SQLite. */
     private static final List<String> LOCAL_ERRORS =
@@ -29,19 +29,19 @@ final class Connections {
         SQLiteConfig config = config();
         config.setJournalMode(SQLiteConfig.JournalMode.WAL);
         config.setSynchronous(
-                SQLiteConfig.SynchronousMode.NORMAL); // a commit forces nothing: the log of the cluster has it
+                SQLiteConfig.SynchronousMode.NORMAL); // Commits need no fsync, because the cluster's log is durable.
         Connection connection = open(file, config);
-        run(connection, "PRAGMA recursive_triggers=ON"); // else nobody reports the rows that REPLACE removes
-        run(connection, "PRAGMA wal_autocheckpoint=0"); // Checkpoints does that
+        run(connection, "PRAGMA recursive_triggers=ON"); // Otherwise no trigger reports the rows that REPLACE deletes.
+        run(connection, "PRAGMA wal_autocheckpoint=0"); // The Checkpoints class runs the checkpoints.
         return connection;
     }
 
-    /** {@return a connection that fills a new file, which is forced as a whole later} */
+    /** {@return a connection that fills a new file} The complete file is synced afterwards. */
     static Connection loader(Path file) throws SQLException {
         SQLiteConfig config = config();
         config.setJournalMode(SQLiteConfig.JournalMode.OFF);
         config.setSynchronous(SQLiteConfig.SynchronousMode.OFF);
-        config.enforceForeignKeys(false); // children may come before their parents
+        config.enforceForeignKeys(false); // Child rows may be loaded before their parents.
         Connection connection = open(file, config);
         // The rows were checked when they were written. A CHECK that was added later may fail for them now.
         run(connection, "PRAGMA ignore_check_constraints=ON");
@@ -79,7 +79,7 @@ final class Connections {
         }
     }
 
-    /** {@return the rows that a query gives on a connection for reading} */
+    /** {@return the rows that a query returns on a read-only connection} */
     static List<SqlRow> query(Connection connection, String sql, List<Cell> arguments) throws SQLException {
         HeapBudget heap = new HeapBudget();
         heap.checkStatement(sql);
@@ -98,7 +98,7 @@ final class Connections {
         }
     }
 
-    /** {@return the number that a query gives; 0 for no row} */
+    /** {@return the number that a query returns; 0 if it returns no row} */
     static long number(PreparedStatement query) throws SQLException {
         try (ResultSet rows = query.executeQuery()) {
             return rows.next() ? rows.getLong(1) : 0;
@@ -106,23 +106,23 @@ final class Connections {
     }
 
     /**
-     * {@return whether a row or a value broke a rule: the same on every member, and SQLite has taken the statement
-     * back}
+     * {@return whether a row or value violated a constraint} Every member gets the same error, and SQLite has rolled
+     * the statement back.
      */
     static boolean isConstraint(SQLException failure) {
         return primaryCode(failure) == SQLiteErrorCode.SQLITE_CONSTRAINT.code
                 || primaryCode(failure) == SQLiteErrorCode.SQLITE_MISMATCH.code;
     }
 
-    /** {@return whether SQLite found fault with the statement, and not with its files or memory} */
+    /** {@return whether the error lies in the statement, rather than in SQLite's files or memory} */
     static boolean isMistake(SQLException failure) {
         return primaryCode(failure) == SQLiteErrorCode.SQLITE_ERROR.code || !(failure instanceof SQLiteException);
     }
 
     /**
      * {@return whether every member gets this error from the same statement on the same rows} Only such an error may
-     * become the result of a command. The disk, memory, locks, the driver and the features that SQLite was built with
-     * belong to one member.
+     * become the result of a command. Errors from the disk, memory, locks, the driver or SQLite's build options are
+     * local to one member.
      */
     static boolean isDeterministic(SQLException failure) {
         return isStatementError(failure) && LOCAL_ERRORS.stream().noneMatch(says(failure)::startsWith);
@@ -158,7 +158,7 @@ final class Connections {
         return message.length() > MESSAGE_CHARS ? message.substring(0, MESSAGE_CHARS) + "…" : message;
     }
 
-    /** {@return what SQLite says, without the names of its codes} */
+    /** {@return SQLite's error message, without the name of the error code} */
     static String says(SQLException failure) {
         String message = String.valueOf(failure.getMessage());
         int open = message.indexOf(" (");

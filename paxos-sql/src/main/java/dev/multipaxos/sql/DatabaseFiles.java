@@ -13,9 +13,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Which of the files in a directory is the database. A snapshot of another member becomes a new file, and a small one,
- * {@code CURRENT}, says which counts: SQLite would apply what is left of an old file's log to a new file of the same
- * name.
+ * Tracks which file in a directory is the database. Another member's snapshot is installed as a file with a new name,
+ * and the small file {@code CURRENT} names the active one. Names are not reused, because SQLite would apply an old
+ * file's leftover write-ahead log to a new file of the same name.
  */
 final class DatabaseFiles {
     private static final Logger LOG = LoggerFactory.getLogger(DatabaseFiles.class);
@@ -24,7 +24,7 @@ final class DatabaseFiles {
 
     private final Path directory;
     private final Moments moments;
-    private int number; // of the newest file
+    private int number; // the number of the newest file
 
     DatabaseFiles(Path directory, Moments moments) {
         this.directory = directory;
@@ -36,8 +36,7 @@ final class DatabaseFiles {
     }
 
     /**
-     * Finds the database, and removes what a crash or an open reader has left of others.
-     *
+     * Finds the database, and removes other database files that a crash or an open reader left over.
      * @return the file; null if there is none
      */
     @Nullable
@@ -51,41 +50,41 @@ final class DatabaseFiles {
             return null;
         }
         if (!current.matches(PREFIX + "[0-9]{1,9}")) {
-            throw new IOException(directory.resolve(CURRENT) + " should name a file such as " + PREFIX + "1, but says '"
-                    + SqlText.shown(current) + "'. " + remedy());
+            throw new IOException(directory.resolve(CURRENT) + " should name a file such as " + PREFIX
+                    + "1, but contains '" + SqlText.shown(current) + "'. " + remedy());
         }
         number = Integer.parseInt(current.substring(PREFIX.length()));
         removeAllBut(current);
         Path file = directory.resolve(current);
         if (!Files.exists(file)) {
-            LOG.warn("{} is gone, though {} names it", file, CURRENT);
+            LOG.warn("{} is missing, although {} names it", file, CURRENT);
             return null;
         }
         return file;
     }
 
-    /** {@return what to do about a database that cannot be used} */
+    /** {@return the advice for an unusable database} */
     String remedy() {
         return "Remove the directory " + directory
-                + " and start again: the database comes back from the log and the other" + " members";
+                + " and restart: the database is rebuilt from the log and the other members";
     }
 
-    /** {@return where another database can be made} */
+    /** {@return the path for a new database file} */
     Path next() {
         number++;
         return directory.resolve(PREFIX + number);
     }
 
-    /** Removes a file that did not become whole: a snapshot that fails again and again must not fill the disk. */
+    /** Removes an incomplete file, so that a repeatedly failing snapshot does not fill the disk. */
     void discard(Path file) {
         try {
             Files.deleteIfExists(file);
         } catch (IOException e) {
-            LOG.debug("{} goes at the next start", file, e);
+            LOG.debug("cannot delete {}; it will be deleted at the next start", file, e);
         }
     }
 
-    /** Makes a file the database, for good when this returns. It is whole, and nobody writes to it. */
+    /** Durably makes a file the current database. The file must be complete and have no writer. */
     void become(Path file) throws IOException {
         force(file);
         moments.reached("the new file is forced");
@@ -98,7 +97,7 @@ final class DatabaseFiles {
         forceDirectory(directory);
     }
 
-    /** Removes the files that do not count any more, once nobody opens them again. */
+    /** Removes the superseded files. Called once no new connection will open them. */
     void removeOld() throws IOException {
         removeAllBut(PREFIX + number);
     }
@@ -110,8 +109,8 @@ final class DatabaseFiles {
     }
 
     /**
-     * Forces SQLite's log of a file, with all that was committed to it. SQLite's locks are on other files: they would
-     * be lost if somebody else in the process closed those.
+     * Syncs a file's write-ahead log, which makes all its commits durable. Opening that file is safe because SQLite's
+     * locks are on other files; closing one of those anywhere in the process would release the locks.
      */
     static void forceLog(Path file) throws IOException {
         force(Path.of(file + "-wal"));
@@ -120,14 +119,16 @@ final class DatabaseFiles {
 
     private static void forceDirectory(@Nullable Path directory) throws IOException {
         if (directory == null || System.getProperty("os.name", "").startsWith("Windows")) {
-            return; // it cannot open directories, and forces their entries by itself
+            return; // Windows cannot open directories, and syncs their entries itself.
         }
         try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
             channel.force(true);
         }
     }
 
-    /** What cannot be removed, since somebody reads it, goes at the next start. */
+    /**
+     * Removes all other database files. A file that a reader prevents from being deleted is removed at the next start.
+     */
     private void removeAllBut(String name) throws IOException {
         try (DirectoryStream<Path> files = Files.newDirectoryStream(directory, PREFIX + "*")) {
             for (Path file : files) {

@@ -17,7 +17,8 @@ import java.sql.Statement;
 import java.util.List;
 
 /**
- * A whole database as a stream of rows: equal databases are equal bytes, whatever version of SQLite wrote their files.
+ * Serializes a database as a stream of rows. Equal databases produce equal bytes, regardless of the SQLite version that
+ * wrote their files.
  */
 final class Dump {
     private static final int FORMAT = 1;
@@ -25,7 +26,7 @@ final class Dump {
 
     private Dump() {}
 
-    /** Writes what a reader sees. */
+    /** Writes the state that a reader sees. */
     static void write(Readers.Reader reader, OutputStream to) throws IOException, SQLException {
         BufferedOutputStream out = new BufferedOutputStream(to, BUFFER_BYTES);
         Connection connection = reader.connection();
@@ -68,28 +69,30 @@ final class Dump {
                         .addAllCells(Cells.readRow(rows, columns))
                         .build()
                         .writeDelimitedTo(out);
-                reader.connection(); // it is in use
+                reader.connection(); // resets the reader's idle timer
             }
         }
         Row.getDefaultInstance().writeDelimitedTo(out);
     }
 
-    /** SQLite keeps the last keys in a table that stays when the last one with AUTOINCREMENT has gone. */
+    /**
+     * Checks the schema rather than the existence of SQLite's sequence table, which remains after the last
+     * AUTOINCREMENT table is dropped.
+     */
     private static boolean hasSequence(Schema schema) {
         return schema.tables().stream().anyMatch(Table::isSequenced);
     }
 
     /**
-     * Fills a database that has nothing but the library's tables.
-     *
-     * @throws IOException if the stream fails or makes no sense
+     * Fills a database that contains only the library's tables.
+     * @throws IOException if the stream fails or is malformed
      */
     static void read(InputStream from, Connection connection) throws IOException, SQLException {
         InputStream in = new BufferedInputStream(from, BUFFER_BYTES);
         DumpHead head = DumpHead.parseDelimitedFrom(in);
         if (head == null || head.getFormat() != FORMAT) {
-            throw new IOException("the snapshot is no SQL database, or one of a later version of paxos-sql: format "
-                    + (head == null ? "none" : head.getFormat()) + ", and this version reads " + FORMAT);
+            throw new IOException("the snapshot is not a SQL database, or is from a later version of paxos-sql: it has"
+                    + " format " + (head == null ? "none" : head.getFormat()) + ", but this version reads " + FORMAT);
         }
         for (String table : head.getTablesList()) {
             Connections.run(connection, table);
@@ -111,11 +114,12 @@ final class Dump {
             readRows(in, connection, table.insert());
         }
         if (hasSequence(schema)) {
-            Connections.run(connection, "DELETE FROM " + Schema.SEQUENCE); // the rows have begun it
+            // Inserting the rows has already populated it.
+            Connections.run(connection, "DELETE FROM " + Schema.SEQUENCE);
             readRows(in, connection, "INSERT INTO " + Schema.SEQUENCE + "(name, seq) VALUES(?,?)");
         }
         for (String other : head.getOthersList()) {
-            Connections.run(connection, other); // an index is made faster of what is there
+            Connections.run(connection, other); // Building an index after loading the rows is faster.
         }
     }
 

@@ -10,20 +10,22 @@ import org.sqlite.ProgressHandler;
 
 /**
  * Bounds the work of a transaction's trial run, during which the member executes no commands. The main limits count
- * what SQLite does, so that a busy machine accepts what an idle one accepts. One instruction can process megabytes, so
- * generous limits on time and disk space back them up. No limit applies to a command in the log.
+ * SQLite's work rather than time, so that a busy machine accepts the same transactions as an idle one. One instruction
+ * can process megabytes, so generous limits on time and disk space back them up. No limit applies to a command in the
+ * log.
  */
 final class Effort extends ProgressHandler {
-    private static final int INSTRUCTIONS = 200; // of SQLite's virtual machine, between two calls of progress()
+    private static final int INSTRUCTIONS = 200; // SQLite VM instructions between two calls of progress()
     private static final int CALLS_MAX = 100_000;
     private static final int STATEMENTS_MAX = 100_000;
-    private static final long NANOS_MAX = TimeUnit.SECONDS.toNanos(10); // inside statements
+    private static final long NANOS_MAX = TimeUnit.SECONDS.toNanos(10); // the total time spent in statements
     private static final long DISK_CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
-    private static final int BYTES_MAX = 64 << 20; // of values that are in the heap until the transaction ends
-    private static final int VALUE_BYTES = 40; // of an object, besides what is in it
+    private static final int BYTES_MAX = 64 << 20; // for values that stay in the heap until the transaction ends
+    private static final int VALUE_BYTES = 40; // the object overhead of one value
 
-    private static final String TOO_MUCH = "the transaction does more than a member can do between two commands: ";
+    private static final String TOO_MUCH =
+            "the transaction exceeds the work that a member may do between two commands: ";
 
     private final Connection connection;
     private final long heapBytes;
@@ -76,8 +78,9 @@ final class Effort extends ProgressHandler {
 
     void beginStatement() {
         if (++statements > STATEMENTS_MAX) {
-            throw new SqlException.Refused("a transaction may run " + STATEMENTS_MAX
-                    + " statements at most, since the member executes no commands meanwhile: cut it into several");
+            throw new SqlException.Refused("a transaction may run at most " + STATEMENTS_MAX
+                    + " statements, because the member executes no commands while it runs: split it into"
+                    + " several transactions");
         }
         String exceeded = exceeded();
         if (exceeded != null) {
@@ -110,8 +113,8 @@ final class Effort extends ProgressHandler {
     @Nullable
     String exceeded() {
         if (calls > CALLS_MAX || bytes > BYTES_MAX || usedNanos > NANOS_MAX) {
-            return TOO_MUCH + "read or change less at a time, with an index if one is missing,"
-                    + " or use read(…), which holds up nobody";
+            return TOO_MUCH + "read or change less at a time, add an index if one is missing, or use read(…), which"
+                    + " does not block commands";
         } else if (fillsDisk) {
             return "half of the member's free disk space was used up while the transaction ran: sort or change fewer"
                     + " rows at a time";

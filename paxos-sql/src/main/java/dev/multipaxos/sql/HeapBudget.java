@@ -88,6 +88,6 @@ final class HeapBudget {
 
     String valueTooLarge() {
         return "a value or row is larger than " + maxValueBytes
-                + " bytes, the most that this member reads into its heap at once: use smaller values";
+                + " bytes, the most that this member loads into its heap in one piece: use smaller values";
     }
 }

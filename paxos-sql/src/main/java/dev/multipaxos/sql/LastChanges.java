@@ -10,7 +10,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 
-/** In which slot something in each table changed last; part of the replicated state. */
+/** The last slot in which each table changed. This is part of the replicated state. */
 final class LastChanges {
     private final Map<String, Long> slots = new TreeMap<>();
     private final Set<String> unstored = new HashSet<>();
@@ -38,7 +38,10 @@ final class LastChanges {
         }
     }
 
-    /** Tables have gone, or have other names: whoever relied on one saw another schema. */
+    /**
+     * Removes the entries of dropped or renamed tables. A transaction that relied on such a table saw an earlier
+     * schema, so it conflicts anyway.
+     */
     void keepOnly(Schema schema) {
         List<String> names = schema.tables().stream().map(Table::name).toList();
         for (String name : List.copyOf(slots.keySet())) {
@@ -49,7 +52,7 @@ final class LastChanges {
         }
     }
 
-    /** Stores what this slot has changed, in its transaction. */
+    /** Stores this slot's changes within the slot's transaction. */
     void store(Statements statements) throws SQLException {
         for (String name : unstored) {
             Long slot = slots.get(name);

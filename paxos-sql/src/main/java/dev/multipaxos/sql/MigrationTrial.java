@@ -9,12 +9,13 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Runs the statements of a new migration on one member, and refuses what must not enter the log. The caller rolls them
- * back. These rules do not apply to commands that are in the log already, so members of different versions agree.
+ * Runs the statements of a new migration on one member, and rejects a migration that must not enter the log. The caller
+ * rolls the statements back. These rules do not apply to commands that are already in the log, so members of different
+ * versions agree.
  */
 final class MigrationTrial {
     private final Connection connection;
-    private final Map<String, String> droppedParents = new TreeMap<>(); // by the name of a child that still exists
+    private final Map<String, String> droppedParents = new TreeMap<>(); // keyed by a child table that still exists
 
     private MigrationTrial(Connection connection) {
         this.connection = connection;
@@ -40,7 +41,8 @@ final class MigrationTrial {
                             + " members unless it is the primary key: use a column instead");
         }
         if (!Schema.ofLibrary(connection).equals(ofLibrary)) { // SQLite accepts string literals as names, too
-            throw new SqlException.Refused("names that begin with " + Schema.RESERVED + " are the library's");
+            throw new SqlException.Refused(
+                    "names that begin with " + Schema.RESERVED + " are reserved for the library");
         }
         if (!trial.droppedParents.isEmpty()) {
             throw trial.losesRows(trial.droppedParents.keySet().iterator().next());
@@ -60,8 +62,9 @@ final class MigrationTrial {
     }
 
     /**
-     * DROP TABLE deletes the rows first, which runs the actions of foreign keys. The rows of the children do not decide
-     * here, because a transaction can insert one before the migration reaches the log.
+     * Records the child tables that a drop affects. DROP TABLE deletes the rows first, which triggers foreign key
+     * actions. Whether a child table has rows now is irrelevant, because a transaction can insert one before the
+     * migration reaches the log.
      */
     private void beforeDrop(String name) throws SQLException {
         Schema schema = Schema.read(connection, 0);
@@ -83,7 +86,7 @@ final class MigrationTrial {
     private void afterAlter(SqlText statement) throws SQLException {
         Schema schema = Schema.read(connection, 0);
         for (String child : droppedParents.keySet()) {
-            if (schema.table(child) == null) { // it was renamed, and so outlives its parent
+            if (schema.table(child) == null) { // The child was renamed, so it outlives its parent.
                 throw losesRows(child);
             }
         }

@@ -13,7 +13,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.sqlite.SQLiteConnection;
 
-/** Changes the schema: the only SQL that is in the log, and runs on every member. */
+/** Applies schema migrations. They are the only SQL text that is stored in the log and runs on every member. */
 final class Migrations {
     private final Statements statements;
     private final String engine; // the version of SQLite
@@ -23,7 +23,7 @@ final class Migrations {
         this.engine = ((SQLiteConnection) statements.connection()).libversion();
     }
 
-    /** {@return the migration of this id that was carried out; null if there is none} */
+    /** {@return the applied migration with this id; null if there is none} */
     @Nullable
     Migrate done(String id) throws SQLException {
         PreparedStatement select = statements.get("SELECT number, statements FROM paxos_migration WHERE id=?");
@@ -52,11 +52,11 @@ final class Migrations {
                     .setSchema(number)
                     .build();
         } catch (InvalidProtocolBufferException e) {
-            throw new SQLException("the migration " + id + " is stored with garbage", e);
+            throw new SQLException("the stored migration " + id + " is corrupt", e);
         }
     }
 
-    /** Notes a migration among those that were carried out. */
+    /** Records a migration as applied. */
     static void note(PreparedStatement insert, Migrate migration) throws SQLException {
         insert.setLong(1, migration.getSchema());
         insert.setString(2, migration.getId());
@@ -70,10 +70,9 @@ final class Migrations {
     }
 
     /**
-     * Tries a migration out. The caller takes it back.
-     *
-     * @return the command that has all members carry it out
-     * @throws SqlException if it cannot be carried out, or its schema cannot be replicated
+     * Performs a migration's trial run. The caller rolls it back.
+     * @return the command that makes all members apply the migration
+     * @throws SqlException if the migration fails, or its schema cannot be replicated
      */
     Migrate rehearse(String id, List<String> wanted, Schema schema) {
         try {
@@ -81,7 +80,7 @@ final class Migrations {
             MigrationTrial.run(statements.connection(), wanted);
             Schema changed = Schema.read(statements.connection(), schema.number() + 1);
             Replicable.check(statements.connection(), changed);
-            createTriggers(changed); // every member must be able to do this
+            createTriggers(changed); // Every member must be able to create these.
             return Migrate.newBuilder()
                     .setId(id)
                     .setSchema(schema.number())
@@ -95,11 +94,12 @@ final class Migrations {
     }
 
     /**
-     * Carries a migration out that is in the log.
-     *
-     * @return what its callers are told
-     * @throws SQLException if this member's database fails; that is nobody else's answer, so the node must stop
-     * @throws IllegalStateException if this member's SQLite understands it otherwise than the one that tried it out
+     * Applies a migration from the log.
+     * @return the command's result
+     * @throws SQLException if this member's database fails; other members would not get that result, so the node must
+     *     stop
+     * @throws IllegalStateException if this member's SQLite interprets the migration differently than the version that
+     *     performed the trial run
      */
     Answer execute(long slot, Instant logTime, Schema schema, Migrate migration) throws SQLException {
         Migrate done = done(migration.getId());
@@ -108,7 +108,7 @@ final class Migrations {
         } else if (migration.getSchema() != schema.number()) {
             return Answer.newBuilder().setConflict("the schema has changed").build();
         }
-        statements.clear(); // what is prepared would stand in the way of a table that goes
+        statements.clear(); // Prepared statements would prevent a table from being dropped.
         Connections.run(statements.connection(), "SAVEPOINT paxos_migration_steps");
         String problem = problem(schema, migration, logTime);
         if (problem != null) {
@@ -123,7 +123,7 @@ final class Migrations {
         return Answer.newBuilder().setCommitted(slot).build();
     }
 
-    /** {@return why every member refuses the migration; null if it is carried out} */
+    /** {@return why every member refuses the migration; null if it was applied} */
     private @Nullable String problem(Schema schema, Migrate migration, Instant logTime) throws SQLException {
         dropTriggers(schema);
         for (String sql : migration.getStatementsList()) {
@@ -147,7 +147,7 @@ final class Migrations {
         PreparedStatement statement;
         try {
             statement = connection.prepareStatement(sql);
-        } catch (SQLException e) { // the trial run prepared it on the same schema
+        } catch (SQLException e) { // The trial run prepared this statement successfully on the same schema.
             if (!Connections.isStatementError(e)) {
                 throw e;
             }
@@ -167,7 +167,7 @@ final class Migrations {
             if (!Connections.isDeterministic(e)) {
                 throw e;
             }
-            return Connections.says(e); // it depends on the rows, which are the same on every member
+            return Connections.says(e); // The error depends on the rows, which are the same on every member.
         }
     }
 
@@ -183,18 +183,20 @@ final class Migrations {
     }
 
     /**
-     * {@return that the command was not made by a member's rehearsal, if this member's SQLite is the one of that}
-     *
-     * @throws IllegalStateException if it is another one: to go on would be to have another schema than the others
+     * Handles a migration that behaves differently than in its trial run.
+     * @return the refusal if this member has the trial run's SQLite version, because the command then cannot have come
+     *     from a trial run
+     * @throws IllegalStateException if the versions differ, because continuing would give this member a different
+     *     schema than the others
      */
     private String differs(Migrate migration, String how, @Nullable Throwable cause) {
         if (migration.getEngine().equals(engine)) {
             return "no member has tried this migration out: it " + how;
         }
         throw new IllegalStateException(
-                "the migration '" + migration.getId() + "' was tried out with SQLite " + migration.getEngine()
-                        + "; with this member's " + engine + " it " + how
-                        + ". Start this member with the version of sqlite-jdbc that the others have",
+                "the migration '" + migration.getId() + "' passed its trial run with SQLite " + migration.getEngine()
+                        + ", but with this member's SQLite " + engine + " it " + how
+                        + ". Start this member with the same version of sqlite-jdbc as the others",
                 cause);
     }
 
@@ -206,7 +208,7 @@ final class Migrations {
         }
     }
 
-    /** With them a table could not be renamed. */
+    /** Drops the change-capture triggers, which would prevent a table from being renamed. */
     private void dropTriggers(Schema schema) throws SQLException {
         for (Table table : schema.tables()) {
             for (Recorder.Change change : Recorder.Change.values()) {

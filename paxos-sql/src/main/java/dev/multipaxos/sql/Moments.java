@@ -1,14 +1,13 @@
 package dev.multipaxos.sql;
 
-/** Hears of each point at which a crash may come; for tests that have it come there. */
+/** A hook that is called at each point where a crash may occur, so that tests can inject one there. */
 @FunctionalInterface
 interface Moments {
     Moments NONE = moment -> {};
 
     /**
-     * Something has just been done.
-     *
-     * @param moment what
+     * Reports that a step has just completed.
+     * @param moment the name of the step
      */
     void reached(String moment);
 }

@@ -9,12 +9,11 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * What a statement did.
- *
+ * The result of a statement.
  * @param sql the statement
- * @param changed how many rows it changed; 0 if it gives rows
- * @param columns the names of what it gives; empty if it gives no rows
- * @param rows what it gives
+ * @param changed the number of changed rows; 0 if the statement returns rows
+ * @param columns the names of the result columns; empty if the statement is not a query
+ * @param rows the returned rows
  */
 record Outcome(String sql, long changed, List<String> columns, List<List<Cell>> rows) {
 
@@ -35,7 +34,7 @@ record Outcome(String sql, long changed, List<String> columns, List<List<Cell>> 
         int wanted = statement.getParameterMetaData().getParameterCount();
         if (wanted != arguments.size()) {
             throw new SqlException.Failed(
-                    "the statement has " + wanted + " places for arguments, and " + arguments.size() + " were given ("
+                    "the statement has " + wanted + " parameters, but " + arguments.size() + " arguments were given ("
                             + SqlText.shown(sql) + ")",
                     null);
         }
@@ -70,12 +69,12 @@ record Outcome(String sql, long changed, List<String> columns, List<List<Cell>> 
         return !columns.isEmpty();
     }
 
-    /** Sees that somebody who wants rows asked for some, and somebody who does not did not. */
+    /** Checks that the statement returns rows if and only if the caller expects rows. */
     Outcome checked(boolean wantsRows) {
         if (wantsRows != givesRows()) {
             String what = givesRows()
-                    ? "this gives rows: use query(…)"
-                    : "this gives no rows: use update(…), or add RETURNING";
+                    ? "the statement returns rows: use query(…)"
+                    : "the statement returns no rows: use update(…), or add RETURNING";
             throw new SqlException.Failed(what + " (" + SqlText.shown(sql) + ")", null);
         }
         return this;

@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Set;
 
-/** Which statements have a place where. The others are refused with what to do instead. */
+/** Defines the statements that are allowed in transactions and in migrations. Each refusal suggests an alternative. */
 final class Permitted {
     private static final Set<String> ROWS = Set.of("SELECT", "WITH", "VALUES", "INSERT", "REPLACE", "UPDATE", "DELETE");
     private static final Set<String> SCHEMA = Set.of("CREATE", "ALTER", "DROP");
@@ -14,10 +14,9 @@ final class Permitted {
     private Permitted() {}
 
     /**
-     * Looks at what a transaction wants to run.
-     *
-     * @return the statement
-     * @throws SqlException.Refused if it has no place there
+     * Validates a statement of a transaction.
+     * @return the parsed statement
+     * @throws SqlException.Refused if it is not allowed in a transaction
      */
     static SqlText inTransaction(String sql) {
         List<SqlText> statements = SqlText.statements(sql);
@@ -27,26 +26,28 @@ final class Permitted {
         SqlText statement = statements.get(0);
         String verb = statement.verb();
         if (SCHEMA.contains(verb)) {
-            throw refused(statement, "a transaction changes rows, not the schema: give this to migrate(id, …)");
+            throw refused(
+                    statement, "a transaction changes rows, not the schema: pass this statement to migrate(id, …)");
         } else if (TRANSACTION.contains(verb)) {
             throw refused(
                     statement,
-                    "this is a transaction already: it ends with what it is given to, and throws to end without effect");
+                    "transaction control statements are not allowed: the transaction commits when its"
+                            + " function returns, and rolls back if it throws");
         } else if (!ROWS.contains(verb)) {
             throw refused(
                     statement,
-                    "a transaction consists of SELECT, WITH, VALUES, INSERT, REPLACE, UPDATE and DELETE; what else"
-                            + " changes this member's database would not reach the others");
+                    "a transaction consists of SELECT, WITH, VALUES, INSERT, REPLACE, UPDATE and DELETE;"
+                            + " the effects of other statements would not be replicated");
         }
         if (statements.size() > 1) {
             throw new SqlException.Refused("there are " + statements.size() + " statements in '" + SqlText.shown(sql)
-                    + "': give them one by one, so that each has its own arguments and result");
+                    + "': run them one by one, so that each has its own arguments and result");
         }
         if (leavesHalf(statement, "INSERT") || leavesHalf(statement, "UPDATE")) {
             throw refused(
                     statement,
-                    "OR ROLLBACK and OR FAIL leave half a transaction behind: use OR ABORT, which is what happens"
-                            + " without it, OR IGNORE or OR REPLACE");
+                    "OR ROLLBACK and OR FAIL would leave a transaction partly applied: use OR ABORT (the"
+                            + " default), OR IGNORE or OR REPLACE");
         }
         checkNames(statement);
         return statement;
@@ -57,17 +58,16 @@ final class Permitted {
     }
 
     /**
-     * Looks at what a migration wants to run.
-     *
+     * Validates the scripts of a migration.
      * @return the statements of all scripts
-     * @throws SqlException.Refused if one of them has no place there, or there is none
+     * @throws SqlException.Refused if a statement is not allowed in a migration, or there are no statements
      */
     static List<SqlText> inMigration(String... scripts) {
         List<SqlText> statements = List.of(scripts).stream()
                 .flatMap(script -> SqlText.statements(script).stream())
                 .toList();
         if (statements.isEmpty()) {
-            throw new SqlException.Refused("a migration needs at least one statement, CREATE TABLE for instance");
+            throw new SqlException.Refused("a migration needs at least one statement, such as CREATE TABLE");
         }
         statements.forEach(Permitted::checkMigration);
         return statements;
@@ -77,19 +77,23 @@ final class Permitted {
         if (!SCHEMA.contains(statement.verb())) {
             throw refused(
                     statement,
-                    "a migration consists of CREATE, ALTER and DROP of tables, indexes and views; rows are written by"
-                            + " transact(…), behind it");
+                    "a migration consists of CREATE, ALTER and DROP of tables, indexes and views; write"
+                            + " rows with transact(…) after the migration");
         }
         checkKind(statement);
         if (statement.has("CONFLICT", "ROLLBACK") || statement.has("CONFLICT", "FAIL")) {
             throw refused(
                     statement,
-                    "ON CONFLICT ROLLBACK and ON CONFLICT FAIL leave half a transaction behind: leave them out");
+                    "ON CONFLICT ROLLBACK and ON CONFLICT FAIL would leave a transaction partly applied:"
+                            + " remove them");
         }
         checkNames(statement);
     }
 
-    /** What is created stands in front of its name; a column may be called {@code temp}. */
+    /**
+     * Checks the kind of object that is created. Only the first tokens count, because a column may be named {@code
+     * temp}.
+     */
     private static void checkKind(SqlText statement) {
         List<Token> tokens = statement.tokens();
         Token kind = tokens.size() > 1 ? tokens.get(1) : tokens.get(0);
@@ -104,18 +108,24 @@ final class Permitted {
                     && tokens.get(i + 1).isOther(".");
         }
         if (isTemporary) {
-            throw refused(statement, "no temporary tables: they would be on one member only. Use WITH in a query");
+            throw refused(
+                    statement,
+                    "temporary tables are not supported, because they would exist on one member only. Use"
+                            + " WITH in a query");
         } else if (kind.is("TRIGGER")) {
             throw refused(
                     statement,
-                    "no triggers: a transaction runs on one member, and its rows go to all. Write what the"
-                            + " trigger would do into the transaction");
+                    "triggers are not supported, because a transaction runs on one member and only its"
+                            + " changed rows are replicated. Move the trigger's logic into the transaction");
         } else if (kind.is("VIRTUAL")) {
-            throw refused(statement, "no virtual tables: nobody reports what changes in them");
+            throw refused(statement, "virtual tables are not supported, because their changes cannot be captured");
         }
     }
 
-    /** {@return whether the log may hold this; never less than what it may have held} */
+    /**
+     * {@return whether a migration in the log may contain this statement} This check must never become stricter,
+     * because it also applies to existing logs.
+     */
     static boolean isSchemaChange(String sql) {
         List<SqlText> statements = SqlText.statements(sql);
         return statements.size() == 1 && SCHEMA.contains(statements.get(0).verb());
@@ -128,8 +138,8 @@ final class Permitted {
                     && token.text().toLowerCase(Locale.ROOT).startsWith(Schema.RESERVED)) {
                 throw refused(
                         statement,
-                        "names that begin with " + Schema.RESERVED + " are the library's: '" + token.text()
-                                + "' needs another one");
+                        "names that begin with " + Schema.RESERVED + " are reserved for the library: rename '"
+                                + token.text() + "'");
             }
         }
     }

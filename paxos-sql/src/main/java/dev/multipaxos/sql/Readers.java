@@ -15,18 +15,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Connections that read beside the one that writes. Each sees the database as it was when the reader began. They begin
- * on the apply thread, since a caller may be answered before the slot's transaction ends; then they belong to whoever
- * asked.
+ * A pool of read-only connections that run concurrently with the writer. Each reader sees the database as it was when
+ * the reader began. Readers begin on the apply thread, because a caller may get its result before the slot's
+ * transaction commits. Afterwards a reader is owned by the thread that requested it.
  */
 final class Readers {
-    /** A reader keeps SQLite's log from shrinking, so it ends when it has not been used for so long. */
+    /**
+     * The idle time after which a reader is closed, because an open reader keeps SQLite's write-ahead log from
+     * shrinking.
+     */
     static final long IDLE_NANOS = TimeUnit.MINUTES.toNanos(10);
 
     private static final Logger LOG = LoggerFactory.getLogger(Readers.class);
     private static final int KEPT = 8;
 
-    /** A connection that sees one state. */
+    /** A connection that sees one snapshot of the database. */
     final class Reader implements AutoCloseable {
         private final Path of;
         private final ReadingConnection connection;
@@ -41,7 +44,7 @@ final class Readers {
             return connection;
         }
 
-        /** Ends what it sees; any thread. */
+        /** Releases the snapshot. May be called from any thread. */
         @Override
         public void close() {
             giveBack(this);
@@ -49,14 +52,14 @@ final class Readers {
     }
 
     /**
-     * A reader that somebody waits for, on another thread than the one where it begins. It ends with this, also if it
-     * begins only after its caller has given up.
+     * A request for a reader that begins on another thread. Closing the request closes the reader, even if the reader
+     * begins only after the caller has given up.
      */
     static final class Opening implements AutoCloseable {
         private @Nullable Reader reader;
         private boolean closed;
 
-        /** Begins the reader; may be asked again if a lease has ended meanwhile. */
+        /** Begins the reader. This may be called again if a lease expired during the first call. */
         synchronized Reader by(SqlStateMachine machine) {
             if (reader != null) {
                 reader.close();
@@ -69,10 +72,11 @@ final class Readers {
             return begun;
         }
 
-        /** {@return what has gone wrong with reading} */
+        /** {@return the message for a failed read} */
         synchronized String says(SQLException failure) {
             return reader != null && reader.connection.isEnded()
-                    ? "the reader has ended, since the database was closed or it was not used for ten minutes"
+                    ? "the reader was closed, because the database was closed or the reader was idle"
+                            + " for ten minutes"
                     : Connections.says(failure);
         }
 
@@ -94,14 +98,14 @@ final class Readers {
         this.file = file;
     }
 
-    /** Another file is the database; readers of the old one go on with that. */
+    /** Switches to a new database file. Open readers continue on the old file. */
     synchronized void become(Path next) {
         file = next;
         idle.forEach(Readers::end);
         idle.clear();
     }
 
-    /** {@return a reader of what is stored now; apply thread} */
+    /** {@return a reader of the current state} Called on the apply thread. */
     Reader begin() throws SQLException {
         Reader reader = take();
         try {
@@ -126,7 +130,7 @@ final class Readers {
     private void giveBack(Reader reader) {
         synchronized (this) {
             if (!open.remove(reader)) {
-                return; // it was ended before
+                return; // The reader was already closed.
             }
         }
         boolean usable = isUsable(reader);
@@ -143,12 +147,12 @@ final class Readers {
         try {
             return reader.connection.forget();
         } catch (SQLException e) {
-            LOG.debug("a reader cannot be used again", e);
+            LOG.debug("a reader cannot be reused", e);
             return false;
         }
     }
 
-    /** Ends readers that somebody has forgotten. */
+    /** Closes readers that the application has left idle for too long. */
     void endIdle() {
         List<Reader> forgotten = new ArrayList<>();
         synchronized (this) {
@@ -161,7 +165,8 @@ final class Readers {
         }
         for (Reader reader : forgotten) {
             LOG.warn(
-                    "a reader of {} was open for ten minutes, and is ended: it keeps the file's log from shrinking",
+                    "closing a reader of {} that was idle for ten minutes, because it keeps the write-ahead"
+                            + " log from shrinking",
                     reader.of);
             end(reader);
         }
@@ -183,7 +188,7 @@ final class Readers {
         try {
             reader.connection.end();
         } catch (SQLException e) {
-            LOG.debug("a reader does not close", e);
+            LOG.debug("cannot close a reader", e);
         }
     }
 }

@@ -14,13 +14,11 @@ import org.sqlite.SQLiteConfig;
 import org.sqlite.jdbc4.JDBC4Connection;
 
 /**
- * A connection that can only read, and is lent to an application's code. It closes what that leaves open, since a
- * result that nobody has read to its end would show an old state to whoever comes next. It can be ended while a query
- * runs.
+ * A read-only connection that is lent to application code. It closes any statements that the application leaves open,
+ * because an unfinished result set would show a stale snapshot to the next user. It can be closed while a query runs.
  */
 final class ReadingConnection extends JDBC4Connection {
-    private static final int INSTRUCTIONS =
-            10_000; // of SQLite's virtual machine, between two looks at whether it has ended
+    private static final int INSTRUCTIONS = 10_000; // SQLite VM instructions between two checks of `ended`
     private static final int SWEPT_AT = 256;
 
     private final @Nullable List<Statement> lent =
@@ -50,15 +48,15 @@ final class ReadingConnection extends JDBC4Connection {
                 sql, ResultSet.TYPE_FORWARD_ONLY, ResultSet.CONCUR_READ_ONLY, ResultSet.CLOSE_CURSORS_AT_COMMIT);
     }
 
-    /** Begins to see what is stored now. */
+    /** Begins a snapshot of the current state. */
     void begin() throws SQLException {
         use();
         try (ResultSet rows = slot.executeQuery()) {
-            rows.next(); // from now on this state is what it sees
+            rows.next(); // The first read fixes the snapshot.
         }
     }
 
-    /** Somebody is using it. */
+    /** Resets the idle timer. */
     void use() {
         usedNanos = System.nanoTime();
     }
@@ -67,7 +65,7 @@ final class ReadingConnection extends JDBC4Connection {
         return System.nanoTime() - usedNanos;
     }
 
-    /** {@return whether it can be lent again: it sees nothing any more, and has nothing of its last user's} */
+    /** Releases the snapshot and the last user's statements, and returns whether the connection can be reused. */
     boolean forget() throws SQLException {
         if (isClosed() || getAutoCommit() || lent == null) {
             return false;
@@ -85,10 +83,10 @@ final class ReadingConnection extends JDBC4Connection {
             }
         }
         rollback();
-        return count == 1; // the others are attached, or hold temporary tables
+        return count == 1; // Any further database was attached by the user or holds temporary tables.
     }
 
-    /** Ends it, also while another thread runs a query. */
+    /** Closes the connection, even while another thread runs a query. */
     void end() throws SQLException {
         ended = true;
         close();

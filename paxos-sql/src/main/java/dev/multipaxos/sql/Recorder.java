@@ -7,10 +7,10 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.sqlite.Function;
 
-/** Hears of each row that changes, from triggers on every table, and keeps them while a transaction is rehearsed. */
+/** Collects the rows that change during a transaction's trial run. Triggers on every table report them. */
 final class Recorder extends Function {
     static final String NAME = Schema.RESERVED + "report";
-    static final int CELLS_AT_A_TIME = 96; // SQLite's functions take 100 arguments, three of which are others
+    static final int CELLS_AT_A_TIME = 96; // SQLite functions accept 100 arguments, and three carry metadata.
 
     enum Change {
         INSERT,
@@ -27,17 +27,16 @@ final class Recorder extends Function {
     }
 
     /**
-     * A row that has changed.
-     *
-     * @param table the number of its table
-     * @param before all its values before; empty if it was not there
-     * @param after all its values now; empty if it is gone
+     * A changed row.
+     * @param table the index of its table
+     * @param before all values before the change; empty for an insertion
+     * @param after all values after the change; empty for a deletion
      */
     record ChangedRow(int table, List<Cell> before, List<Cell> after) {}
 
     private final List<ChangedRow> rows = new ArrayList<>();
-    private List<Cell> cells = new ArrayList<>(); // of the row that is being reported
-    private @Nullable Effort effort; // of the transaction that is rehearsed; null between two
+    private List<Cell> cells = new ArrayList<>(); // the values of the row that is being reported
+    private @Nullable Effort effort; // the limits of the current trial run; null if there is none
 
     void begin(Effort of) {
         rows.clear();
@@ -45,7 +44,7 @@ final class Recorder extends Function {
         effort = of;
     }
 
-    /** {@return what changed since {@link #begin}, in that order} */
+    /** {@return the rows that changed since {@link #begin}, in order of change} */
     List<ChangedRow> end() {
         effort = null;
         List<ChangedRow> changed = List.copyOf(rows);
@@ -57,7 +56,9 @@ final class Recorder extends Function {
         return rows.size();
     }
 
-    /** A statement has failed, and SQLite has taken back what it did. */
+    /**
+     * Discards the rows recorded after the given count, for example after SQLite has rolled back a failed statement.
+     */
     void backTo(int count) {
         rows.subList(count, rows.size()).clear();
         cells.clear();
@@ -75,7 +76,7 @@ final class Recorder extends Function {
             cells.add(value);
         }
         if (value_int(2) == 0) {
-            return; // more of this row follows
+            return; // More values of this row follow.
         }
         effort.heap().addChangedRow();
         int before = value_int(1);
@@ -90,7 +91,7 @@ final class Recorder extends Function {
             case 3 -> Cells.of(value_text(argument));
             case 4 -> {
                 byte[] bytes = value_blob(argument);
-                yield Cells.of(bytes == null ? new byte[0] : bytes); // the driver has null for no bytes
+                yield Cells.of(bytes == null ? new byte[0] : bytes); // The driver returns null for an empty blob.
             }
             default -> Cells.NULL;
         };

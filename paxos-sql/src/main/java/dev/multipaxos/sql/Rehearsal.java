@@ -14,8 +14,8 @@ import org.sqlite.SQLiteConnection;
 import org.sqlite.core.DB;
 
 /**
- * What a transaction does while it is tried out on one member, on the apply thread between two slots. SQLite takes all
- * of it back; the rows that {@link Recorder} heard of are what the members then agree on.
+ * A transaction's trial run on one member, on the apply thread between two slots. SQLite rolls back all its changes.
+ * The rows that {@link Recorder} captured become the command that is replicated.
  */
 final class Rehearsal implements Sql {
     private static final Logger LOG = LoggerFactory.getLogger(Rehearsal.class);
@@ -35,9 +35,8 @@ final class Rehearsal implements Sql {
     private @Nullable String failure; // SQLite may have taken back more than the statement
 
     /**
-     * Begins.
-     *
-     * @param readOnly whether nothing may be written
+     * Starts a trial run.
+     * @param readOnly whether writes are forbidden
      */
     Rehearsal(Statements statements, Recorder recorder, Schema schema, Effort effort, boolean readOnly) {
         this.statements = statements;
@@ -48,12 +47,12 @@ final class Rehearsal implements Sql {
         this.database = ((SQLiteConnection) statements.connection()).getDatabase();
     }
 
-    /** {@return the numbers of the tables that must not change} */
+    /** {@return the indexes of the tables that must not change} */
     Set<Integer> reliedOn() {
         return reliedOn;
     }
 
-    /** {@return what failed so that nothing can follow it; null if nothing did} */
+    /** {@return the failure that prevents the transaction from continuing; null if there is none} */
     @Nullable
     String failure() {
         return failure;
@@ -85,9 +84,7 @@ final class Rehearsal implements Sql {
                             ? rows.get(0).size() + " columns"
                             : Cells.describe(Cells.value(rows.get(0).get(0)));
             throw new SqlException.Failed(
-                    "one whole number was asked for, and found were " + found + " (" + SqlText.shown(outcome.sql())
-                            + ")",
-                    null);
+                    "expected one integer, but found " + found + " (" + SqlText.shown(outcome.sql()) + ")", null);
         }
         return rows.get(0).get(0).getInteger();
     }
@@ -117,11 +114,11 @@ final class Rehearsal implements Sql {
                             + ": use it only inside the function that it was given to");
         } else if (failure != null) {
             throw new SqlException.Failed(
-                    "a statement before has failed, and the transaction cannot go on: " + failure, null);
+                    "the transaction cannot continue because an earlier statement failed: " + failure, null);
         }
     }
 
-    /** Runs a statement, and has its caller look at what came of it. */
+    /** Runs a statement and applies the caller's function to its outcome. */
     <T> T run(String sql, List<Cell> arguments, Function<Outcome, T> caller) {
         check();
         effort.beginStatement();
@@ -135,16 +132,15 @@ final class Rehearsal implements Sql {
             if (database.total_changes() - before > recorder.count() - reported) {
                 failure = SqlText.shown(sql);
                 throw new SqlException.Refused(
-                        "this changes rows that are SQLite's own, and would not reach the other members (" + failure
-                                + ")");
+                        "the statement changes SQLite's internal tables, which are not replicated (" + failure + ")");
             } else if (readOnly && recorder.count() > reported) {
                 throw new SqlException.Refused(
-                        "this writes, where only reading is possible (" + SqlText.shown(sql) + ")");
+                        "the statement writes, but only reads are allowed here (" + SqlText.shown(sql) + ")");
             }
             return caller.apply(outcome);
         } catch (SqlException e) {
             if (recorder.count() > reported) {
-                failure = e.getMessage(); // its caller may go on, but what it has changed is there
+                failure = e.getMessage(); // The caller may catch the exception, but the statement's changes remain.
             }
             throw e;
         } catch (SQLException e) {

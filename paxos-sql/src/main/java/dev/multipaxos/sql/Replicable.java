@@ -6,21 +6,21 @@ import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Finds what a schema has that would let members differ, or change rows that nobody reports. */
+/** Detects schema features that could make replicas diverge or change rows without being captured. */
 final class Replicable {
     private Replicable() {}
 
     /**
-     * Looks at the schema that a migration has made.
-     *
-     * @throws SqlException.Refused if it cannot be replicated; the message names everything that is in the way
+     * Validates the schema that results from a migration.
+     * @throws SqlException.Refused if it cannot be replicated; the message lists all problems
      */
     static void check(Connection connection, Schema schema) throws SQLException {
         List<String> problems = new ArrayList<>();
         for (Table table : schema.tables()) {
             if (table.key().isEmpty()) {
                 problems.add("table " + table.name()
-                        + " has no primary key, by which members find its rows: add \"id INTEGER PRIMARY KEY\"");
+                        + " has no primary key, which members need to identify its rows: add \"id INTEGER"
+                        + " PRIMARY KEY\"");
             }
             for (Schema.ForeignKey foreign : Schema.foreignKeys(connection, table.name())) {
                 if (foreign.actsOnUpdate()) {
@@ -31,8 +31,8 @@ final class Replicable {
                 if (foreign.onDelete().equals("SET DEFAULT")
                         && isComputed(Schema.defaultOf(connection, table.name(), foreign.column()))) {
                     problems.add("table " + table.name()
-                            + " has a foreign key with ON DELETE SET DEFAULT, and the default of " + foreign.column()
-                            + " is computed, by each member for itself: give it a plain value");
+                            + " has a foreign key with ON DELETE SET DEFAULT, but the default of " + foreign.column()
+                            + " is computed separately by each member: use a constant default");
                 }
             }
         }
@@ -86,7 +86,8 @@ final class Replicable {
             if (tokens.get(i - 1).is("REFERENCES")
                     && Schema.isOfLibrary(tokens.get(i).text())) {
                 throw new SqlException.Refused("names that begin with " + Schema.RESERVED
-                        + " are the library's: a foreign key cannot refer to one (" + statement.shown() + ")");
+                        + " are reserved for the library: a foreign key cannot refer to such a table ("
+                        + statement.shown() + ")");
             }
         }
     }

@@ -17,7 +17,9 @@ import java.util.Set;
 final class RowidConstraints {
     private static final Set<String> ROWID_NAMES = Set.of("rowid", "oid", "_rowid_");
 
-    /** Selects the tables and indexes of tables whose key has an index of its own, and so is not the rowid. */
+    /**
+     * Selects the tables whose primary key has its own index, and therefore is not the rowid, and the indexes on them.
+     */
     private static final String CANDIDATES = "SELECT name, tbl_name, sql FROM sqlite_schema WHERE sql IS NOT NULL"
             + " AND EXISTS (SELECT 1 FROM pragma_index_list(tbl_name) WHERE origin = 'pk')";
 

@@ -9,8 +9,8 @@ import java.util.OptionalLong;
 import java.util.SplittableRandom;
 
 /**
- * Sums up some rows, the same ones on every member, so that members notice when their databases differ. Each time it is
- * another table, and another place in it if its key is a number; else the rows with the lowest keys.
+ * Digests a sample of rows, the same on every member, to detect divergence. The slot selects the table, and also the
+ * start key if the table's key is a number. Otherwise the sample is the rows with the lowest keys.
  */
 final class Sample {
     private static final int ROWS = 1_000;
@@ -37,7 +37,7 @@ final class Sample {
         return OptionalLong.of(sum);
     }
 
-    /** {@return where to begin; empty for the first row} */
+    /** {@return the start key of the sample; empty to start at the first row} */
     private static List<Cell> lowest(Statements statements, Table table, SplittableRandom random) throws SQLException {
         if (!table.hasNumberKey()) {
             return List.of();

@@ -19,16 +19,15 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The application's tables, as SQLite describes them.
- *
- * @param number how many migrations made it: the same number is the same schema on every member
- * @param tables ordered by name, so that the number of a table is the same on every member, too
+ * @param number the number of applied migrations, which identifies the same schema on every member
+ * @param tables the tables ordered by name, so that a table's index is also the same on every member
  */
 record Schema(long number, List<Table> tables) {
 
-    /** Names that begin so are the library's. */
+    /** The prefix of the names that are reserved for the library. */
     static final String RESERVED = "paxos_";
 
-    /** Where SQLite keeps the last key of each table with AUTOINCREMENT. */
+    /** The table in which SQLite stores the last key of each AUTOINCREMENT table. */
     static final String SEQUENCE = "sqlite_sequence";
 
     /** Reads the schema that a connection sees. */
@@ -70,12 +69,12 @@ record Schema(long number, List<Table> tables) {
             throws SQLException {
         List<String> columns = new ArrayList<>();
         List<String> types = new ArrayList<>();
-        Map<Integer, Integer> key = new HashMap<>(); // place in the key, column
+        Map<Integer, Integer> key = new HashMap<>(); // maps a position in the key to a column
         try (Statement statement = connection.createStatement();
                 ResultSet rows = statement.executeQuery("PRAGMA table_xinfo(" + SqlText.quoted(name) + ")")) {
             while (rows.next()) {
                 if (rows.getInt("hidden") != 0) {
-                    continue; // it is generated from others
+                    continue; // a generated column
                 }
                 if (rows.getInt("pk") > 0) {
                     key.put(rows.getInt("pk"), columns.size());
@@ -132,7 +131,10 @@ record Schema(long number, List<Table> tables) {
         return columns;
     }
 
-    /** {@return for each table those that a row's end changes, by foreign keys that act, directly or over others} */
+    /**
+     * {@return for each table, the tables that deleting one of its rows changes through foreign key actions, directly
+     * or transitively}
+     */
     private static List<List<Integer>> followers(
             Connection connection, List<String> names, Map<String, Integer> numbers, Predicate<ForeignKey> acts)
             throws SQLException {
@@ -163,12 +165,11 @@ record Schema(long number, List<Table> tables) {
     }
 
     /**
-     * A foreign key, or a column of one.
-     *
-     * @param column the column that refers
-     * @param parent the table that it refers to
-     * @param onUpdate what happens to the child when the parent's key changes
-     * @param onDelete what happens to the child when the parent goes
+     * A foreign key, or one column of a composite foreign key.
+     * @param column the referencing column
+     * @param parent the referenced table
+     * @param onUpdate the action when the parent's key changes
+     * @param onDelete the action when the parent row is deleted
      */
     record ForeignKey(String column, String parent, String onUpdate, String onDelete) {
         boolean actsOnUpdate() {
@@ -203,7 +204,7 @@ record Schema(long number, List<Table> tables) {
         return keys;
     }
 
-    /** {@return what a column has if nobody gives it a value; empty if that is nothing} */
+    /** {@return a column's default expression; empty if it has none} */
     static String defaultOf(Connection connection, String table, String column) throws SQLException {
         try (PreparedStatement select =
                 connection.prepareStatement("SELECT dflt_value FROM pragma_table_xinfo(?) WHERE name=?")) {
@@ -225,7 +226,7 @@ record Schema(long number, List<Table> tables) {
                 .orElse(null);
     }
 
-    /** SQLite takes the letters A to Z for a to z in names, and no others. */
+    /** Folds case as SQLite does for names: only the ASCII letters A to Z. */
     private static String folded(String name) {
         StringBuilder folded = new StringBuilder(name);
         for (int i = 0; i < name.length(); i++) {
@@ -238,11 +239,10 @@ record Schema(long number, List<Table> tables) {
     }
 
     /**
-     * Something that was created, as SQLite remembers it.
-     *
+     * A schema object, as stored by SQLite.
      * @param type table, index or view
-     * @param name its name
-     * @param sql what created it
+     * @param name the object's name
+     * @param sql the statement that created it
      */
     record Created(String type, String name, String sql) {
         boolean isTable() {
@@ -251,8 +251,8 @@ record Schema(long number, List<Table> tables) {
     }
 
     /**
-     * {@return what creates the schema again, in the order in which it was created} SQLite checks constraints in that
-     * order, and names the first one that does not hold: every member must name the same.
+     * {@return the application's schema objects in order of creation} SQLite checks constraints in that order and
+     * reports the first violation, which must be the same on every member.
      */
     static List<Created> created(Connection connection) throws SQLException {
         return created(connection, (name, table) -> isOfApplication(name));
@@ -277,7 +277,9 @@ record Schema(long number, List<Table> tables) {
         return created;
     }
 
-    /** {@return a digest of all that SQLite says of the schema: another one means another engine} */
+    /**
+     * {@return a digest of the schema as SQLite describes it} A different digest indicates a different SQLite engine.
+     */
     static ByteString digest(Connection connection) throws SQLException {
         MessageDigest digest = Cells.sha256();
         List<Created> created = created(connection);

@@ -10,20 +10,21 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Keys that AUTOINCREMENT gives. A member that is behind would give one again that others have given since, and whose
- * row is gone: so such a key holds only if the table has given no other one meanwhile.
+ * Tracks the keys that AUTOINCREMENT assigns. A lagging member could reassign a key that another member has since
+ * assigned to a row that is now deleted. An assigned key is therefore valid only if the table has assigned no other key
+ * since the trial run.
  */
 final class Sequences {
     private Sequences() {}
 
-    /** {@return the last key that the table has given; 0 if none} */
+    /** {@return the last key that the table has assigned; 0 if none} */
     static long last(Statements statements, Table table) throws SQLException {
         PreparedStatement select = statements.get("SELECT seq FROM " + Schema.SEQUENCE + " WHERE name=?");
         select.setString(1, table.name());
         return Connections.number(select);
     }
 
-    /** {@return where a rehearsal, which has been taken back, was given keys} */
+    /** {@return the sequences that assigned keys during a trial run} The trial run must already be rolled back. */
     static List<Sequence> used(Statements statements, Schema schema, List<ChangedRow> changed) throws SQLException {
         List<Sequence> used = new ArrayList<>();
         Set<Integer> seen = new HashSet<>();

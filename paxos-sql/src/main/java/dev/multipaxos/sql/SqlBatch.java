@@ -55,7 +55,8 @@ public final class SqlBatch {
     public SqlBatch expectRows(long rows) {
         int count = statements.getStatementsCount();
         if (count == 0) {
-            throw new IllegalStateException("expectRows concerns the statement before it: call update or query first");
+            throw new IllegalStateException(
+                    "expectRows applies to the preceding statement: call update or query first");
         }
         statements.getStatementsBuilder(count - 1).setExpectedRows(rows);
         return this;

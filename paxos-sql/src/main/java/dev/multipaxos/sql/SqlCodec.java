@@ -9,7 +9,7 @@ import dev.multipaxos.sql.proto.SqlProto.Commit;
 import dev.multipaxos.sql.proto.SqlProto.Request;
 import dev.multipaxos.sql.proto.SqlProto.Step;
 
-/** How requests and answers become bytes. What can be decoded can be executed, if only to be refused. */
+/** Encodes requests and responses. Any request that decodes can be executed, if only to be rejected. */
 final class SqlCodec {
     static final Codec<Request> REQUESTS = new Codec<>() {
         @Override
@@ -48,7 +48,7 @@ final class SqlCodec {
             try {
                 return Answer.parseFrom(UnsafeByteOperations.unsafeWrap(bytes.array(), bytes.offset(), bytes.length()));
             } catch (InvalidProtocolBufferException e) {
-                throw new IllegalArgumentException("this is no answer of a SQL database: " + e.getMessage(), e);
+                throw new IllegalArgumentException("not a valid response of a SQL database: " + e.getMessage(), e);
             }
         }
     };

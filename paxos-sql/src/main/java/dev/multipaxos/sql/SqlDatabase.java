@@ -21,13 +21,13 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A SQL database that every member of a cluster has a copy of, in this process. Transactions are atomic, see one state
- * of the database, and survive the loss of any minority of members. {@code docs/guide/sql.md} says what can be done
- * with it, and which anomalies can happen.
+ * An embedded SQL database that is replicated to every member of a cluster. Transactions are atomic, read a consistent
+ * snapshot, and survive the loss of any minority of members. {@code docs/guide/sql.md} describes the supported features
+ * and the possible anomalies.
  *
- * <p>All methods may be called from any thread, and wait for their result; not from callbacks of the node's, which
- * would hold it up: there they throw {@link IllegalStateException}. What the cluster cannot do is a
- * {@link dev.multipaxos.PaxosException}, which says whether the transaction may have taken effect.
+ * All methods may be called from any thread, and block until they have a result. In a callback of the node, where
+ * blocking would stall the node, they throw {@link IllegalStateException}. Cluster failures are reported as a {@link
+ * dev.multipaxos.PaxosException}, which indicates whether the transaction may have taken effect.
  */
 public final class SqlDatabase implements AutoCloseable {
     private static final Duration TRIAL_DEADLINE = Duration.ofDays(1);
@@ -46,9 +46,9 @@ public final class SqlDatabase implements AutoCloseable {
     }
 
     /**
-     * Begins to describe a member.
-     *
-     * @param directory where it keeps its log, in {@code log}, and its database, in {@code sql}
+     * Creates a builder for a member.
+     * @param directory the member's data directory; the log is stored in its subdirectory {@code log}, and the database
+     *     in {@code sql}
      * @return a builder
      */
     public static Builder builder(Path directory) {
@@ -56,15 +56,16 @@ public final class SqlDatabase implements AutoCloseable {
     }
 
     /**
-     * Runs a transaction: all of it takes effect, or nothing. It runs on this member, and the rows that it has written
-     * go to all. If others have changed one of these rows meanwhile, it runs again, up to 50 times.
-     *
-     * @param transaction reads and writes; may run several times
-     * @param <T> what it finds out
-     * @param <E> what it throws, if that is checked
-     * @return what it told, once its changes are durable on a majority of members; at once if it has changed nothing
-     * @throws E what the transaction threw; it has had no effect
-     * @throws SqlException if a statement cannot be carried out, or others were always quicker; it has had no effect
+     * Runs an atomic transaction. The function runs on this member, and the rows that it writes are replicated to all
+     * members. If another transaction changes one of these rows before the commit, the function runs again, up to 50
+     * times.
+     * @param transaction reads and writes the database; it may run several times
+     * @param <T> the result type
+     * @param <E> the checked exception that the function may throw
+     * @return the function's result, once its changes are durable on a majority of members, or immediately if it made
+     *     no changes
+     * @throws E if the function throws it; the transaction has no effect
+     * @throws SqlException if a statement fails, or every attempt conflicts; the transaction has no effect
      */
     public <T extends @Nullable Object, E extends Exception> T transact(SqlTransaction<T, E> transaction) throws E {
         Objects.requireNonNull(transaction, "transaction");
@@ -79,25 +80,25 @@ public final class SqlDatabase implements AutoCloseable {
         return result(ended);
     }
 
-    @SuppressWarnings("NullAway") // a result that is null without being allowed to comes with what was thrown
+    @SuppressWarnings("NullAway") // A non-nullable result is null only if the transaction threw.
     private static <T extends @Nullable Object> T result(Rehearsed<T> ended) {
         return ended.result();
     }
 
-    /** The compiler has seen what the transaction may throw: it is in the signature of {@link #transact}. */
+    /** Rethrows the transaction's exception unchecked. This is safe because {@link #transact} declares it. */
     @SuppressWarnings({"unchecked", "TypeParameterUnusedInFormals"})
     private static <X extends Throwable> RuntimeException unchecked(Throwable thrown) throws X {
         throw (X) thrown;
     }
 
     /**
-     * Reads, on the caller's thread: a long query holds up nobody. All that it sees is from one moment.
-     *
-     * @param consistency how fresh it must be; with {@link Consistency#LOCAL} it needs no other member
-     * @param query reads
-     * @param <T> what it finds out
-     * @return what it told
-     * @throws SqlException if it throws a {@link SQLException}, which is the cause
+     * Runs a read-only function on the calling thread, so a long query does not block other operations. The function
+     * sees a consistent snapshot.
+     * @param consistency the required read consistency; {@link Consistency#LOCAL} needs no other member
+     * @param query the function that reads the database
+     * @param <T> the result type
+     * @return the function's result
+     * @throws SqlException if the function throws a {@link SQLException}, which becomes the cause
      */
     public <T extends @Nullable Object> T read(Consistency consistency, SqlQuery<T> query) {
         Objects.requireNonNull(query, "query");
@@ -113,33 +114,32 @@ public final class SqlDatabase implements AutoCloseable {
     }
 
     /**
-     * Reads rows. See {@link #read}.
-     *
-     * @param consistency how fresh it must be
+     * Runs a query and returns its rows. See {@link #read}.
+     * @param consistency the required read consistency
      * @param sql one query
-     * @param arguments what stands in place of each {@code ?}, as in {@link Sql}
+     * @param arguments the value for each {@code ?}, as in {@link Sql}
      * @return all rows; use {@link #read} for a result that needs more than a quarter of the heap
-     * @throws SqlException if it cannot be carried out
+     * @throws SqlException if the query fails
      */
     public List<SqlRow> query(Consistency consistency, String sql, @Nullable Object... arguments) {
         return read(consistency, connection -> Connections.query(connection, sql, Cells.ofArguments(arguments)));
     }
 
     /**
-     * Changes the schema, unless a migration of this id has. Call it at every start, on every member, with all
-     * migrations that there ever were, in their order. Statements are {@code CREATE}, {@code ALTER} and {@code DROP} of
-     * tables, indexes and views. They run on every member, which executes nothing else meanwhile.
-     *
-     * @param id names the migration for ever, {@code "001-accounts"} for instance
-     * @param statements one or more, in one text or several
-     * @return whether it was carried out now; false if it was before
-     * @throws SqlException if it cannot be carried out, or one of this id had other statements; nothing has changed
+     * Applies a schema migration, unless a migration with this id was already applied. Call this method at every start,
+     * on every member, for all migrations in their original order. The allowed statements are {@code CREATE}, {@code
+     * ALTER} and {@code DROP} of tables, indexes and views. They run on every member, which executes no other commands
+     * until they finish.
+     * @param id the permanent name of the migration, such as {@code "001-accounts"}
+     * @param statements one or more statements, in one string or several
+     * @return true if this call applied the migration; false if it was already applied
+     * @throws SqlException if the migration fails, or was already applied with different statements; the schema is
+     *     unchanged
      */
     public boolean migrate(String id, String... statements) {
         String name = id.strip();
         if (name.isEmpty()) {
-            throw new SqlException.Refused(
-                    "a migration needs an id, \"001-accounts\" for instance, which is not blank");
+            throw new SqlException.Refused("a migration needs an id that is not blank, such as \"001-accounts\"");
         }
         List<SqlText> wanted = Permitted.inMigration(statements);
         List<String> texts = wanted.stream().map(SqlText::text).toList();
@@ -161,8 +161,8 @@ public final class SqlDatabase implements AutoCloseable {
                 case REFUSED -> throw new SqlException.Constraint(answer.getRefused(), null);
                 default -> {
                     if (attempt == Attempts.MAX) {
-                        throw new SqlException.Conflict("others changed the schema " + Attempts.MAX
-                                + " times meanwhile. Nothing has changed; try again");
+                        throw new SqlException.Conflict("concurrent migrations changed the schema " + Attempts.MAX
+                                + " times. This migration was not applied; try again");
                     }
                 }
             }
@@ -183,9 +183,9 @@ public final class SqlDatabase implements AutoCloseable {
                 .flatMap(text -> SqlText.statements(text).stream())
                 .toList();
         if (!normal(wanted).equals(normal(before))) {
-            throw new SqlException.Refused("the migration '" + id + "' was carried out with other statements: "
+            throw new SqlException.Refused("the migration '" + id + "' was already applied with different statements: "
                     + SqlText.shown(String.join("; ", done.getStatementsList()))
-                    + ". Put it back as it was, and give what is new an id of its own");
+                    + ". Restore its original statements, and put the changes into a migration with a new id");
         }
     }
 
@@ -193,12 +193,12 @@ public final class SqlDatabase implements AutoCloseable {
         return statements.stream().map(SqlText::normal).toList();
     }
 
-    /** {@return how often a transaction of this member has run again so far, since others had changed the same rows} */
+    /** {@return the number of times that this member has retried a transaction because of a conflict} */
     public long conflicts() {
         return attempts.conflicts();
     }
 
-    /** {@return the node behind the database: its status, its members, who leads} */
+    /** {@return the underlying node, which provides the status, the membership and the leader} */
     public PaxosNode<?, ?> node() {
         return node;
     }
@@ -210,7 +210,7 @@ public final class SqlDatabase implements AutoCloseable {
         machine.close();
     }
 
-    /** Describes a member; {@link #member} or {@link #join} must be called. */
+    /** Configures a member. Either {@link #member} or {@link #join} is required. */
     public static final class Builder {
         private final SqlStateMachine machine;
         private final PaxosNode.Builder<Request, Answer> node;
@@ -224,10 +224,9 @@ public final class SqlDatabase implements AutoCloseable {
         }
 
         /**
-         * Says which member this is, as {@link PaxosNode.Builder#member} does.
-         *
+         * Configures this node as an initial member, like {@link PaxosNode.Builder#member}.
          * @param id this member's id
-         * @param founders all founding members, this one included; the same on every one of them
+         * @param founders all initial members, including this one; it must be identical on all of them
          * @return this
          */
         public Builder member(int id, Membership founders) {
@@ -236,11 +235,9 @@ public final class SqlDatabase implements AutoCloseable {
         }
 
         /**
-         * Says that this member comes to a cluster that runs, as {@link PaxosNode.Builder#join(Member, String...)}
-         * does.
-         *
+         * Configures this node to join a running cluster, like {@link PaxosNode.Builder#join(Member, String...)}.
          * @param self this member
-         * @param seeds addresses of some members, {@code host:port}
+         * @param seeds the addresses of some members, each as {@code host:port}
          * @return this
          */
         public Builder join(Member self, String... seeds) {
@@ -249,10 +246,8 @@ public final class SqlDatabase implements AutoCloseable {
         }
 
         /**
-         * Changes what else a node can be told: another transport, with TLS for instance, another storage, times,
-         * limits, a listener.
-         *
-         * @param settings changes the node's builder
+         * Changes other settings of the node, such as the transport (for TLS), storage, timing, limits or listener.
+         * @param settings configures the node's builder
          * @return this
          */
         public Builder node(Consumer<PaxosNode.Builder<?, ?>> settings) {
@@ -261,16 +256,15 @@ public final class SqlDatabase implements AutoCloseable {
         }
 
         /**
-         * Starts the member; once, also if that fails.
-         *
-         * @return the running member; close it at the end
-         * @throws dev.multipaxos.PaxosException as {@link PaxosNode.Builder#start} throws it
-         * @throws IllegalStateException if it was called before
+         * Starts the member. This method can be called only once, even if it fails.
+         * @return the running member, which the caller must close
+         * @throws dev.multipaxos.PaxosException as {@link PaxosNode.Builder#start}
+         * @throws IllegalStateException if this method was already called
          */
         public SqlDatabase start() {
             if (started) {
                 throw new IllegalStateException(
-                        "start() was called before on this builder: make a new one for each attempt");
+                        "start() was already called on this builder: create a new builder for each attempt");
             }
             started = true;
             try {

@@ -5,7 +5,7 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import org.sqlite.Function;
 
-/** What the library adds to SQLite's functions. */
+/** The SQL functions that the library adds to SQLite. */
 final class SqlFunctions {
     static final String NEW_ID = "new_id";
     private static final int RANDOM_BITS = 20;
@@ -14,8 +14,8 @@ final class SqlFunctions {
     private SqlFunctions() {}
 
     /**
-     * Adds {@code new_id()}: a new key, above those that this member gave before, and hardly ever one that another
-     * gives.
+     * Adds {@code new_id()}, which returns a key that is greater than this member's earlier keys and very unlikely to
+     * collide with another member's.
      */
     static void addNewId(Connection connection) throws SQLException {
         SecureRandom random = new SecureRandom();

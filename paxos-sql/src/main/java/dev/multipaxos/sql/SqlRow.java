@@ -42,7 +42,8 @@ public final class SqlRow {
                 return values.get(i);
             }
         }
-        throw new IllegalArgumentException("the row has no column '" + column + "', but " + String.join(", ", columns));
+        throw new IllegalArgumentException(
+                "the row has no column '" + column + "'; its columns are " + String.join(", ", columns));
     }
 
     /**
@@ -53,7 +54,7 @@ public final class SqlRow {
      * @throws IllegalArgumentException if there is no such column, or its value is not an integer
      */
     public long getLong(String column) {
-        return get(column, Long.class, "a whole number");
+        return get(column, Long.class, "an integer");
     }
 
     /**
@@ -75,7 +76,7 @@ public final class SqlRow {
      * @throws IllegalArgumentException if there is no such column, or its value is not text
      */
     public String getString(String column) {
-        return get(column, String.class, "a text");
+        return get(column, String.class, "a string");
     }
 
     /**
