@@ -10,7 +10,7 @@ final class Fetch {
      * The complete state as an immutable value.
      *
      * @param asked the seat of the last request, or -1 before the first
-     * @param askedFrom the first slot of the last request, or 0 if nothing is missing
+     * @param askedFrom the first slot of the last request, or 0 if no slot is missing
      * @param patience the request timeout, in ticks
      * @param countdown the ticks until the next request
      * @param questions the number of requests for that first slot

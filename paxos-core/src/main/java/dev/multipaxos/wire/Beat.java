@@ -11,8 +11,9 @@ import java.util.List;
 /**
  * The coalesced heartbeat that one host sends to another on behalf of all their groups ({@code
  * docs/internals/hosts.md}).
+ *
  * @param sender the sender's identity and health
- * @param heard what the sender has received from the receiver
+ * @param heard acknowledges the heartbeats and claims that the sender has received from the receiver
  * @param claims changes to the set of groups that the sender leads
  */
 public record Beat(Sender sender, Heard heard, Claims claims) {
@@ -31,7 +32,8 @@ public record Beat(Sender sender, Heard heard, Claims claims) {
             long storageId, long life, long position, long number, List<Integer> inTouch, long load, boolean able) {}
 
     /**
-     * Acknowledges what the sender has received from the receiver.
+     * Acknowledges the heartbeats and claims that the sender has received from the receiver.
+     *
      * @param life the receiver's boot count in its last heartbeat; 0 if none arrived recently
      * @param number the sequence number of that heartbeat
      * @param claims the number up to which the sender has all claims
@@ -62,7 +64,7 @@ public record Beat(Sender sender, Heard heard, Claims claims) {
     private static final Parser<HostProto.HostBeat> PARSER = Head.parser(HostProto.HostBeat.parser());
     private static final int NUMBERS_OF_A_CLAIM = 4;
 
-    /** {@return whether a frame is a beat} */
+    /** {@return whether a frame is a host heartbeat} */
     public static boolean isIn(Bytes frame) {
         return frame.length() > 0 && frame.get(0) == 0;
     }
@@ -116,13 +118,13 @@ public record Beat(Sender sender, Heard heard, Claims claims) {
                             proto.getLacksClaims()),
                     new Claims(proto.getClaimsFrom(), proto.getClaimsTo(), claimsOf(proto)));
         } catch (IOException e) {
-            throw Head.invalid("beat of a host", e);
+            throw Head.invalid("host heartbeat", e);
         }
     }
 
     private static List<Claim> claimsOf(HostProto.HostBeat proto) throws WireException {
         if (proto.getClaimsCount() % NUMBERS_OF_A_CLAIM != 0) {
-            throw Head.bad("a beat with a part of a claim");
+            throw Head.bad("a host heartbeat with an incomplete claim");
         }
         List<Claim> claims = new ArrayList<>();
         for (int at = 0; at < proto.getClaimsCount(); at += NUMBERS_OF_A_CLAIM) {
@@ -140,7 +142,7 @@ public record Beat(Sender sender, Heard heard, Claims claims) {
     /** Checks the range, because a truncating cast would attribute the claim to another group or leader. */
     private static int small(long id) throws WireException {
         if (id != (int) id) {
-            throw Head.bad("a claim with the id " + id);
+            throw Head.bad("a claim with the out-of-range id " + id);
         }
         return (int) id;
     }

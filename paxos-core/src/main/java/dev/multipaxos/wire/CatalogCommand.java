@@ -24,8 +24,8 @@ public sealed interface CatalogCommand {
     record Move(String name, int from, int to) implements CatalogCommand {}
 
     /**
-     * Reports that a group's members now match the placements that were to stay when placement {@code number} was the
-     * newest.
+     * Reports that a move is complete: the group's members now match its remaining placements. {@code number}
+     * identifies the placement that was the newest at that time.
      */
     record Moved(int group, int number) implements CatalogCommand {}
 

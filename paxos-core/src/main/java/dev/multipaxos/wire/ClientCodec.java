@@ -20,8 +20,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Frames between a client and a member: a head, which is its length as a varint and a {@code ClientHead} of the schema, and a
- * body, which is the application's bytes. Stateless; any thread.
+ * Encodes and decodes frames between a client and a member. A frame is a head (a varint length and a {@code ClientHead}
+ * of the schema) followed by a body (the application's bytes). Stateless and thread-safe.
  */
 public final class ClientCodec {
     private static final int VARINT = WireFormat.WIRETYPE_VARINT;
@@ -39,12 +39,7 @@ public final class ClientCodec {
 
     private ClientCodec() {}
 
-    /**
-     * Encodes the first part of a frame.
-     *
-     * @param message what it says
-     * @return the head with its length
-     */
+    /** Encodes the length-prefixed head of a message's frame. */
     public static Bytes head(ClientMessage message) {
         if (message instanceof ClientMessage.Results results) {
             ResultsWriter writer = new ResultsWriter();
@@ -57,12 +52,7 @@ public final class ClientCodec {
         return head(of(message));
     }
 
-    /**
-     * Encodes the first part of a frame.
-     *
-     * @param said what it says
-     * @return the head with its length
-     */
+    /** Encodes a generated message as a length-prefixed head. */
     static Bytes head(Said said) {
         HeadWriter out = new HeadWriter();
         said.writeTo(out);
@@ -70,23 +60,22 @@ public final class ClientCodec {
     }
 
     /**
-     * Makes a frame a {@link ClientMessage.Routed} without copying its body.
+     * Wraps a frame in a {@link ClientMessage.Routed} without copying its body.
      *
-     * @param group the group that it is for, or from
-     * @param head its head
-     * @param body its body
-     * @return what to send before that body
+     * @param group the group that sends or receives the frame
+     * @param head the head of the inner frame
+     * @param body the body of the inner frame
+     * @return the bytes to send before that body
      */
     public static Bytes routedHead(int group, Bytes head, Bytes body) {
         return Head.concatenated(List.of(head(RoutingFields.routed(group, head.length() + body.length())), head));
     }
 
     /**
-     * Finds the second part of a frame.
+     * Returns the body of a message's frame.
      *
-     * @param message what the frame says
-     * @return the commands, the query, the answer or what an operator gets, the same object; of {@link ClientMessage.Results} all payloads, copied one
-     *     after the other unless there is but one; else nothing
+     * @return the message's commands, query, result or other data, without copying; for {@link ClientMessage.Results},
+     *     the concatenated payloads, which are copied unless there is only one; empty if the message has no body
      */
     public static Bytes body(ClientMessage message) {
         if (message instanceof ClientMessage.Submit submit) {
@@ -108,12 +97,11 @@ public final class ClientCodec {
     }
 
     /**
-     * Decodes a frame. Commands, queries and answers are parts of it, not copied; that commands have the layout of {@link
-     * Commands} is not checked.
+     * Decodes a frame. Commands, queries and results are slices of the frame, not copies. Commands are not checked
+     * against the layout of {@link Commands}.
      *
-     * @param frame a head and a body; anything at all may be in it
-     * @return what it says
-     * @throws WireException if it is not valid
+     * @param frame an untrusted head and body
+     * @throws WireException if the frame is invalid
      */
     public static ClientMessage decode(Bytes frame) throws WireException {
         try {
@@ -312,7 +300,7 @@ public final class ClientCodec {
         }
     }
 
-    // Results and addresses are read by hand, so that one is checked before the next one is allocated.
+    // Results and addresses are decoded by hand, so that each is validated before the next is allocated.
 
     private static ClientMessage results(CodedInputStream in, Body body) throws IOException {
         int outer = Head.enterMessage(in);

@@ -8,140 +8,137 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 
-/** What a client that is no member, and the member that serves it, say to each other. The protocol never sees it. */
+/**
+ * A message between a remote client and the member that serves it. These messages never reach the consensus protocol.
+ */
 public sealed interface ClientMessage {
 
     /**
-     * Commands, in the layout of {@link Commands}: everything submitted since the client's last flush. A member that
-     * leads proposes them; one that does not answers {@link NotLeader}, and none of them entered a slot.
+     * Submits all commands that the client has queued since its last flush. The leader proposes them. Any other member
+     * responds with {@link NotLeader}, in which case none of the commands entered a slot.
      *
-     * @param id the client's name for this frame, ascending
-     * @param commands the commands
+     * @param id the request id, which increases with each frame
+     * @param commands the commands, in the layout of {@link Commands}
      */
     record Submit(long id, Bytes commands) implements ClientMessage {}
 
     /**
-     * A read.
+     * A read request.
      *
-     * @param id the client's name for it
-     * @param terms how fresh it must be
-     * @param known 0: it is answered once. Else the {@link Digest} of the answer that the client has: it is answered
-     *     when it has another, or {@link Status#UNKNOWN} after some seconds without a change
+     * @param id the request id, chosen by the client
+     * @param terms the freshness requirements
+     * @param known 0 for an ordinary read. Otherwise the {@link Digest} of the result that the client already has; the
+     *     member then responds when the result changes, or with {@link Status#UNKNOWN} after a few seconds without a
+     *     change
      * @param query the application's bytes, for {@code StateMachine.query}
      */
     record Query(long id, ReadTerms terms, long known, Bytes query) implements ClientMessage {
-        /**
-         * Asks for a guarantee alone.
-         *
-         * @param id as above
-         * @param guarantee what it must see
-         * @param query as above
-         */
+        /** Creates an ordinary read that specifies only a consistency guarantee. */
         public Query(long id, ReadTerms.Guarantee guarantee, Bytes query) {
             this(id, new ReadTerms(guarantee), 0, query);
         }
     }
 
-    /** How a command or a query ended. */
+    /** The outcome of a command or query. */
     enum Status {
-        /** It was executed; the payload is the answer. */
+        /** The request was executed, and the payload is the result. */
         OK,
-        /** Definite: not executed, the member's queues are full. */
+        /** The request was definitely not executed, because the member's queues are full. */
         OVERLOADED,
-        /** Definite: not executed, its sequence is further ahead of the lowest open one than the session's window. */
+        /**
+         * The command was definitely not executed, because its sequence number is more than a session window ahead of
+         * the lowest pending one.
+         */
         OUTSIDE_WINDOW,
         /**
-         * The session is not known (any more); may have been executed, unless this was the first time it was submitted.
+         * The session is unknown or has expired. The command may have been executed, unless this was its first
+         * submission.
          */
         SESSION_EXPIRED,
-        /** Executed before, and its answer was already acknowledged. */
+        /** The command was executed earlier, and the client has already acknowledged its result. */
         ALREADY_ACKNOWLEDGED,
-        /** Not known: the member stopped waiting. May be submitted again in the session. */
+        /**
+         * The outcome is unknown, because the member stopped waiting. The command may be retried in the same session.
+         */
         UNKNOWN,
         /**
-         * The state machine refuses queries, or the query failed; or a command was executed, but its answer cannot be
-         * encoded or is too large for a frame. The payload is a text that says why.
+         * The query failed or the state machine does not support queries, or a command was executed but its result
+         * cannot be encoded or is too large for a frame. The payload is the reason, as text.
          */
         QUERY_FAILED,
-        /** The group has stopped on this member: ask another. */
+        /** The group has stopped on this member. The client should try another member. */
         STOPPED,
-        /** Definite: not executed, the cluster cannot take such a command. The payload is a text that says why. */
+        /**
+         * The command was definitely not executed, because the cluster cannot accept it. The payload is the reason, as
+         * text.
+         */
         REFUSED
     }
 
     /**
-     * How one command ended.
+     * The outcome of one command.
      *
-     * @param session as in the command
-     * @param sequence as in the command
-     * @param status how it ended
-     * @param payload the state machine's answer; for a session that was opened its id, 8 bytes, big-endian
+     * @param session the command's session
+     * @param sequence the command's sequence number
+     * @param status the outcome
+     * @param payload the state machine's result; for a newly opened session, its id as 8 big-endian bytes
      */
     record Result(long session, long sequence, Status status, Bytes payload) {}
 
     /**
-     * How commands ended: everything since the member's last flush.
+     * The outcomes of all commands that have completed since the member's last flush.
      *
-     * @param results one for each
-     * @param slot who has executed up to there has seen all these commands; 0: the member does not say it
+     * @param results one result per command
+     * @param slot a replica that has applied this slot reflects all these commands; 0 if the member does not report it
      */
     record Results(List<Result> results, long slot) implements ClientMessage {
-        /** Freezes the list. */
+        /** Makes an immutable copy of the list. */
         public Results {
             results = List.copyOf(results);
         }
 
-        /**
-         * Of commands that were not executed.
-         *
-         * @param results as above
-         */
+        /** Creates the response for commands that were not executed. */
         public Results(List<Result> results) {
             this(results, 0);
         }
     }
 
     /**
-     * How a query ended.
+     * The outcome of a query.
      *
-     * @param id the query
-     * @param status how
-     * @param payload the answer
-     * @param slot the last slot that was executed then; 0: it was not answered, or the member does not say it
+     * @param id the request id
+     * @param status the outcome
+     * @param payload the result
+     * @param slot the last applied slot when the query ran; 0 if the query has no result or the member does not report
+     *     the slot
      */
     record QueryResult(long id, Status status, Bytes payload, long slot) implements ClientMessage {
-        /**
-         * Of a query that was not answered.
-         *
-         * @param id as above
-         * @param status as above
-         * @param payload as above
-         */
+        /** Creates the response for a query that has no result. */
         public QueryResult(long id, Status status, Bytes payload) {
             this(id, status, payload, 0);
         }
     }
 
     /**
-     * Asks a member, whether it leads or not, who it is and what it knows of the members: what a node needs to join
-     * them. As long as the connection lasts a client is told again, with the id 0, when there are other members or they
-     * are elsewhere.
+     * Requests a member's identity and its view of the membership, which a node needs to join the cluster. Any member
+     * can respond. While the connection lasts, the member also sends a client an update with id 0 whenever the members
+     * or their addresses change.
      *
-     * @param id the asker's name for it
+     * @param id the request id, chosen by the sender
      */
     record Describe(long id) implements ClientMessage {}
 
     /**
-     * The answer to {@link Describe}.
+     * The response to {@link Describe}.
      *
-     * @param id the question
-     * @param foundingRecord what the cluster was founded with, encoded
-     * @param node who answers
-     * @param register what the log says of the members, as far as the member has executed it
-     * @param contacts where nodes can be reached
-     * @param leader the leader that the member knows of; 0 if none
+     * @param id the request id
+     * @param foundingRecord the cluster's encoded bootstrap configuration
+     * @param node the id of the responding node
+     * @param register the membership state, as far as the member has applied the log
+     * @param contacts the addresses of the nodes
+     * @param leader the leader known to the member, or 0
      * @param instanceId the member's {@link InstanceId}
-     * @param stale whether the node knows no leader or is still catching up, so that the members may have changed since
+     * @param stale whether the node knows no leader or is still catching up, so that the membership may be out of date
      */
     record Description(
             long id,
@@ -153,7 +150,7 @@ public sealed interface ClientMessage {
             long instanceId,
             boolean stale)
             implements ClientMessage {
-        /** Freezes the list. */
+        /** Makes an immutable copy of the list. */
         public Description {
             contacts = List.copyOf(contacts);
         }
@@ -164,25 +161,17 @@ public sealed interface ClientMessage {
             this(id, foundingRecord, node, register, contacts, leader, InstanceId.UNKNOWN, false);
         }
 
-        /**
-         * Names no leader.
-         *
-         * @param id as above
-         * @param foundingRecord as above
-         * @param node as above
-         * @param register as above
-         * @param contacts as above
-         */
+        /** Creates a response that reports no leader. */
         public Description(long id, Bytes foundingRecord, int node, Register register, List<Contact> contacts) {
             this(id, foundingRecord, node, register, contacts, 0);
         }
 
-        /** {@return the slot of the last change of the members that the member knows of; 0: they are the founders} */
+        /** {@return the slot of the last membership change known to the member, or 0 for the initial membership} */
         public long version() {
             return register.version();
         }
 
-        /** {@return the id of the first change of the members that the member knows of; 0 if none} */
+        /** {@return the id of the first membership change known to the member, or 0 if there is none} */
         public long firstChange() {
             return register.firstChange();
         }
@@ -192,12 +181,12 @@ public sealed interface ClientMessage {
             return register.members().nodes();
         }
 
-        /** {@return whether a node was a member, and was removed} */
+        /** {@return whether the node was a member and has been removed} */
         public boolean isRemoved(int node) {
             return register.isRemoved(node);
         }
 
-        /** {@return where members can be reached, by their ids; those of whom nobody has said it are missing} */
+        /** {@return the members' addresses by id} Members whose address is unknown are omitted. */
         public Map<Integer, String> addresses() {
             Map<Integer, String> addresses = new TreeMap<>();
             for (Contact contact : contacts) {
@@ -208,16 +197,16 @@ public sealed interface ClientMessage {
             return addresses;
         }
 
-        /** {@return whether the last change took effect, and whoever it removed is not needed any more} */
+        /** {@return whether the last change has taken effect and the members that it removed are no longer needed} */
         public boolean isSettled() {
             return register.isSettled();
         }
 
         /**
-         * Looks for a change of the members.
+         * Checks whether a specific membership change is complete.
          *
-         * @param change its id
-         * @return whether it took effect, and whoever it removed is not needed any more
+         * @param change the id of the change
+         * @return whether the change has taken effect and the members that it removed are no longer needed
          */
         public boolean isSettled(long change) {
             long slot = register.slotOf(change);
@@ -226,58 +215,55 @@ public sealed interface ClientMessage {
     }
 
     /**
-     * The members are to be changed. A member that leads answers {@link ChangeProgress}; another one {@link NotLeader}
-     * with the id 0.
+     * Requests a membership change. The leader responds with {@link ChangeProgress}. Any other member responds with a
+     * {@link NotLeader} whose id is 0.
      *
-     * @param wish what is wanted
+     * @param wish the requested change
      */
     record ChangeMembers(Wish wish) implements ClientMessage {}
 
     /**
-     * The answer to {@link ChangeMembers}.
+     * The response to {@link ChangeMembers}.
      *
-     * @param progress how far it is
+     * @param progress the progress of the change
      */
     record ChangeProgress(WishProgress progress) implements ClientMessage {}
 
     /**
-     * The member does not lead: nothing of the frame or query was executed. Also sent unasked when the leader changes.
+     * Reports that the member is not the leader, so no part of the request was executed. It is also sent unsolicited
+     * when the leader changes.
      *
-     * @param id the {@link Submit} or {@link Query} that is refused; 0 if it is only news
-     * @param leader the leader that it knows of, or 0
-     * @param members every member's address, {@code host:port}, by node id
-     * @param diskFull not empty if the member could take no command though it led, and knows nobody who could: whose
-     *     disk is full, for people
+     * @param id the id of the rejected {@link Submit} or {@link Query}; 0 if the message is only a notification
+     * @param leader the leader known to the member, or 0
+     * @param members every member's address, as {@code host:port}, by node id
+     * @param diskFull a human-readable description of the full disks, if the member could not accept commands even as
+     *     leader and knows no member that could; otherwise empty
      */
     record NotLeader(long id, int leader, Map<Integer, String> members, String diskFull) implements ClientMessage {
-        /** Freezes the map, in ascending order: that of {@code Map.copyOf} differs from process to process. */
+        /**
+         * Makes an immutable, sorted copy of the map. The order of {@code Map.copyOf} would differ between processes.
+         */
         public NotLeader {
             members = Collections.unmodifiableMap(new TreeMap<>(members));
         }
 
-        /**
-         * Says nothing of a disk.
-         *
-         * @param id as above
-         * @param leader as above
-         * @param members as above
-         */
+        /** Creates a response that reports no full disk. */
         public NotLeader(long id, int leader, Map<Integer, String> members) {
             this(id, leader, members, "");
         }
     }
 
-    /** What an operator wants of one member, whether it leads or not. */
+    /** An admin operation, which any member can be asked to perform. */
     enum Task {
-        /** Say what you look like. */
+        /** Return the member's status. */
         STATUS,
-        /** Have a member lead. */
+        /** Transfer leadership. */
         HAND_OVER,
-        /** Have a snapshot that reaches a slot, and say which one it is. */
+        /** Ensure that a snapshot includes the given slot, and return the snapshot's identity. */
         SNAPSHOT,
-        /** Send a part of it. */
+        /** Return a part of a snapshot. */
         SNAPSHOT_PART,
-        /** Send what is chosen from a slot on. */
+        /** Return the chosen values starting at a slot. */
         LOG,
         /**
          * Pass a linearizable read barrier, and return the last executed slot. A member that does not know this task
@@ -285,94 +271,95 @@ public sealed interface ClientMessage {
          */
         READ_INDEX,
         /**
-         * Finish the key rotation. {@code slot} is a token that identifies it, and {@code bytes} is its deadline in
-         * milliseconds. The response is {@code UNKNOWN} until it has ended.
+         * Finish the key rotation. {@code slot} is a token that identifies the rotation, and {@code bytes} is its
+         * deadline in milliseconds. The response is {@code UNKNOWN} until the rotation has ended.
          */
         ROTATE_KEYS
     }
 
     /**
-     * An operator wants something of a member, which answers {@link Operated}.
+     * An admin request. The member responds with {@link Operated}.
      *
-     * @param id the asker's name for it
-     * @param task what
-     * @param node {@code HAND_OVER}: who shall lead; 0: whoever is furthest
-     * @param slot {@code SNAPSHOT}: it must reach this slot; {@code SNAPSHOT_PART}: its last slot; {@code LOG}: the
-     *     first slot wanted
-     * @param bytes {@code SNAPSHOT_PART}: the size of the whole snapshot
-     * @param checksum {@code SNAPSHOT_PART}: its checksum
-     * @param offset {@code SNAPSHOT_PART}: where the part begins
-     * @param maxBytes {@code SNAPSHOT_PART} and {@code LOG}: about how much is wanted at most
+     * @param id the request id, chosen by the sender
+     * @param task the operation
+     * @param node for {@code HAND_OVER}, the new leader, or 0 for the most up-to-date member
+     * @param slot for {@code SNAPSHOT}, a slot that the snapshot must include; for {@code SNAPSHOT_PART}, the
+     *     snapshot's last slot; for {@code LOG}, the first requested slot
+     * @param bytes for {@code SNAPSHOT_PART}, the size of the complete snapshot
+     * @param checksum for {@code SNAPSHOT_PART}, the checksum of the complete snapshot
+     * @param offset for {@code SNAPSHOT_PART}, the offset of the part
+     * @param maxBytes for {@code SNAPSHOT_PART} and {@code LOG}, the approximate maximum size of the response
      */
     record Operate(long id, Task task, int node, long slot, long bytes, int checksum, long offset, int maxBytes)
             implements ClientMessage {
 
-        /** Wants what needs no more than a node and a slot. */
+        /** Creates a request that needs only a node and a slot. */
         public Operate(Task task, int node, long slot) {
             this(1, task, node, slot, 0, 0, 0, 0);
         }
     }
 
     /**
-     * The answer to {@link Operate}.
+     * The response to {@link Operate}.
      *
-     * @param id what was wanted
-     * @param status how it ended; {@code UNKNOWN}: not yet, ask again; {@code OVERLOADED}: not now; {@code
-     *     OUTSIDE_WINDOW}: the log begins later; {@code REFUSED}: the operator may not
-     * @param slot {@code HAND_OVER}: who leads now; {@code SNAPSHOT}: its last slot; {@code LOG}: the last slot of
-     *     which the member can say what is chosen
-     * @param bytes {@code SNAPSHOT}: its size
-     * @param checksum {@code SNAPSHOT}: its checksum
-     * @param body a status, a part of a snapshot, a part of the log as a {@link LogPart}; or why there is none, for
-     *     people
+     * @param id the request id
+     * @param status the outcome. {@code UNKNOWN} means that the operation is still running and the request should be
+     *     repeated, {@code OVERLOADED} that the member is busy, {@code OUTSIDE_WINDOW} that the log starts at a later
+     *     slot, and {@code REFUSED} that the operator is not authorized
+     * @param slot for {@code HAND_OVER}, the id of the new leader; for {@code SNAPSHOT}, the snapshot's last slot; for
+     *     {@code LOG}, the last slot whose chosen value the member can provide
+     * @param bytes for {@code SNAPSHOT}, the snapshot's size
+     * @param checksum for {@code SNAPSHOT}, the snapshot's checksum
+     * @param body a status, a part of a snapshot, or a {@link LogPart}; on failure, a human-readable reason
      */
     record Operated(long id, Status status, long slot, long bytes, int checksum, Bytes body) implements ClientMessage {
 
-        /** Says why it cannot be done, or not yet. */
+        /** Creates a response that explains why the operation failed or has not finished. */
         public Operated(long id, Status status, String why) {
             this(id, status, 0, 0, 0, Bytes.utf8(why));
         }
     }
 
     /**
-     * A frame for one of a host's groups, or from it.
+     * Wraps a frame that is sent to or from one of a host's groups.
      *
-     * @param group the group's id, which no later group of its name has
-     * @param frame a head and a body, as between a client and a member; empty if the group is to forget the client
+     * @param group the group id, which is never reused by a later group with the same name
+     * @param frame a head and a body, as between a client and a member; empty to make the group forget the client
      */
     record Routed(int group, Bytes frame) implements ClientMessage {}
 
     /**
-     * Asks a host where a group is. It answers {@link Located}.
+     * Asks a host for the location of a group. The host responds with {@link Located}.
      *
-     * @param id the asker's name for the question
+     * @param id the request id, chosen by the sender
      * @param name the group's name
      */
     record Locate(long id, String name) implements ClientMessage {}
 
-    /** What a host has of a group. */
+    /** The state of a group on one host. */
     enum Presence {
-        /** The group does not run there, or not yet. */
+        /** The group does not run on the host, or has not started yet. */
         ABSENT,
-        /** It runs there. */
+        /** The group is running on the host. */
         RUNS,
-        /** A failure has stopped it there. */
+        /** A failure has stopped the group on the host. */
         STOPPED
     }
 
     /**
-     * The answer to {@link Locate}. It may be out of date, unless it says that there is no such group.
+     * The response to {@link Locate}. It may be out of date, unless it reports that the group does not exist.
      *
-     * @param id the question
-     * @param group the group's id; 0 if there was none of that name at some time after the question came
-     * @param hosts where it is, or will be after its move
-     * @param presence what the host that answers has of it
-     * @param leader the host that leads it; 0 if that is not known there
-     * @param mindsSessions whether it runs there with a state machine that is told when a session ends
+     * @param id the request id
+     * @param group the group id; 0 if no group had that name at some time after the request arrived
+     * @param hosts the hosts of the group, or its hosts after the move if it is being moved
+     * @param presence the state of the group on the responding host
+     * @param leader the host that leads the group; 0 if the responding host does not know
+     * @param mindsSessions whether the group runs on the responding host with a state machine that is notified when a
+     *     session ends
      */
     record Located(long id, int group, List<Integer> hosts, Presence presence, int leader, boolean mindsSessions)
             implements ClientMessage {
-        /** Freezes the list. */
+        /** Makes an immutable copy of the list. */
         public Located {
             hosts = List.copyOf(hosts);
         }

@@ -12,9 +12,9 @@ import dev.multipaxos.bytes.Bytes;
  */
 public record Command(Kind kind, long session, long sequence, long acknowledgedBelow, Bytes payload) {
 
-    /** What a command does. */
+    /** The kinds of commands. */
     public enum Kind {
-        /** Runs in the state machine, once. */
+        /** Runs once in the state machine. */
         APPLY,
         /** Opens a session. The result is the session id. */
         OPEN,

@@ -12,8 +12,8 @@ import dev.multipaxos.wire.Command.Kind;
 public final class CommandReader {
     private final Bytes commands;
     private final int count;
-    private int at; // offset of the current command in the batch
-    private int next; // offset of the next command
+    private int at; // The offset of the current command in the batch.
+    private int next; // The offset of the next command.
 
     /**
      * Creates a reader positioned before the first command.
@@ -78,7 +78,7 @@ public final class CommandReader {
         return Commands.payloadBytesAt(commands, at);
     }
 
-    /** {@return the application's bytes, a part of the batch, not copied} */
+    /** {@return the application's bytes, as a slice of the batch} */
     public Bytes payload() {
         return commands.slice(at + Commands.OVERHEAD_BYTES, payloadBytes());
     }

@@ -27,7 +27,7 @@ public final class Commands {
     private static final int SEQUENCE_AT = 13;
     private static final int ACKNOWLEDGED_BELOW_AT = 21;
 
-    // Kinds on the wire; never reused.
+    // These are the kind numbers on the wire. They are never reused.
     private static final int APPLY = 1;
     private static final int OPEN = 2;
     private static final int KEEP_ALIVE = 3;
@@ -71,11 +71,9 @@ public final class Commands {
     }
 
     /**
-     * Encodes commands.
+     * Encodes commands as a batch.
      *
-     * @param commands the commands
-     * @return a batch of them
-     * @throws IllegalArgumentException if one breaks the rules of its kind
+     * @throws IllegalArgumentException if a command violates the rules of its kind
      */
     public static Bytes encode(List<Command> commands) {
         int size = 0;
@@ -210,7 +208,8 @@ public final class Commands {
             case KEEP_ALIVE -> Kind.KEEP_ALIVE;
             case CLOSE -> Kind.CLOSE;
             case RAISE -> Kind.RAISE;
-            default -> throw new IllegalStateException("kind " + number + " was checked before");
+            default ->
+                throw new IllegalStateException("kind " + number + " is unknown although the batch was validated");
         };
     }
 }

@@ -22,7 +22,7 @@ public record Contact(int node, String address, long bootCount, int priority, Ki
         /** The node is a witness: it has no state machine and never leads. */
         WITNESS(2);
 
-        private final int number; // on the wire
+        private final int number; // The number on the wire.
 
         Kind(int number) {
             this.number = number;

@@ -24,7 +24,7 @@ public final class Digest {
             sha.update(answer.array(), answer.offset(), answer.length());
             return ByteBuffer.wrap(sha.digest()).getLong() | 2;
         } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("every Java has SHA-256", e);
+            throw new IllegalStateException("this JVM does not support SHA-256", e);
         }
     }
 }

@@ -10,7 +10,10 @@ import dev.multipaxos.wire.proto.PeerProto.PeerHead;
 import java.io.IOException;
 import java.util.OptionalLong;
 
-/** What the heads of frames between members say of an {@link Edge}; of snapshots, {@link SnapshotFields}. */
+/**
+ * Encodes and decodes {@link Edge} messages in the heads of peer frames. {@link SnapshotFields} handles the snapshot
+ * transfer messages.
+ */
 final class EdgeFields {
     private static final Parser<PeerProto.Forward> FORWARD = Head.parser(PeerProto.Forward.parser());
     private static final Parser<PeerProto.ForwardRefused> FORWARD_REFUSED =

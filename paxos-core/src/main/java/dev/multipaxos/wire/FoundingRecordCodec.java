@@ -60,7 +60,7 @@ public final class FoundingRecordCodec {
             }
             out.flush();
         } catch (IOException e) {
-            throw new UncheckedIOException("memory does not fail", e);
+            throw new UncheckedIOException("writing to a byte array failed", e);
         }
         return Bytes.wrap(bytes.toByteArray());
     }
@@ -154,7 +154,7 @@ public final class FoundingRecordCodec {
             sha.update(encoded.array(), encoded.offset(), encoded.length());
             digest = sha.digest();
         } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("every Java platform has SHA-256, but not this one", e);
+            throw new IllegalStateException("this JVM does not support SHA-256", e);
         }
         long id = Bytes.wrap(digest).toByteBuffer().getLong();
         return id == 0 ? 1 : id;

@@ -68,7 +68,7 @@ public record GroupEntry(
         return null;
     }
 
-    /** {@return the placement that was made last} */
+    /** {@return the most recently created placement} */
     public Placement newest() {
         return placements.get(placements.size() - 1);
     }
@@ -77,12 +77,12 @@ public record GroupEntry(
         return !ending && placements.size() > founders.size();
     }
 
-    /** {@return the placements that are to stay} */
+    /** {@return the placements that are not being replaced} */
     public List<Placement> staying() {
         return placements.stream().filter(placement -> !placement.leaving()).toList();
     }
 
-    /** {@return the hosts of the placements that are to stay, ascending} */
+    /** {@return the hosts of the placements that are not being replaced, in ascending order} */
     public List<Integer> hosts() {
         if (!ending && newest().moves() == 0) {
             return founders;

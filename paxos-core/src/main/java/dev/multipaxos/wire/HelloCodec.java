@@ -11,18 +11,16 @@ import dev.multipaxos.wire.proto.HandshakeProto.Refusal;
 import dev.multipaxos.wire.proto.HandshakeProto.RefusalCause;
 import org.jspecify.annotations.Nullable;
 
-/** The first frame of a connection, in each direction. Stateless; any thread. */
+/**
+ * Encodes and decodes the handshake, which is the first frame of a connection in each direction. Stateless and
+ * thread-safe.
+ */
 public final class HelloCodec {
     private static final Parser<Greeting> GREETING = Head.parser(Greeting.parser());
 
     private HelloCodec() {}
 
-    /**
-     * Encodes a greeting.
-     *
-     * @param hello the greeting
-     * @return a whole frame
-     */
+    /** Encodes a handshake as a complete frame. */
     public static Bytes encode(Hello hello) {
         return Bytes.wrap(toProto(hello).toByteArray());
     }
@@ -94,11 +92,11 @@ public final class HelloCodec {
     }
 
     /**
-     * Decodes a greeting. That of a newer version is valid: it is for the receiver to compare versions.
+     * Decodes a handshake. A handshake from a newer version is valid, because the receiver compares the versions
+     * itself.
      *
-     * @param bytes a whole frame; anything at all may be in it
-     * @return the greeting
-     * @throws WireException if it is not valid
+     * @param bytes a complete, untrusted frame
+     * @throws WireException if the frame is invalid
      */
     public static Hello decode(Bytes bytes) throws WireException {
         Greeting greeting;
@@ -127,7 +125,7 @@ public final class HelloCodec {
         };
     }
 
-    /** A cause that this version does not know is none: the reason is there for people. */
+    /** Returns null for a cause that this version does not know. The human-readable reason is still available. */
     private static Hello.@Nullable Exclusion exclusion(Refusal refusal) throws WireException {
         Hello.Cause cause = switch (refusal.getCause()) {
             case REFUSAL_CAUSE_ANOTHER_STORAGE -> Hello.Cause.ANOTHER_STORAGE;

@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The feature levels that one member, or all members, support ({@code docs/guide/upgrading.md}). Each number includes
- * all lower ones, and 0 means what every version supports.
+ * all lower ones, and 0 is the baseline that every version supports.
  *
  * @param level the library's feature level: 0 is the first version, 1 adds {@link Command.Kind#RAISE}, 2 membership
  *     changes and {@link dev.multipaxos.core.Message.TakeOver}, 3 zones, 4 {@link

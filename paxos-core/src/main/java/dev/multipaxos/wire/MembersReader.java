@@ -35,7 +35,7 @@ final class MembersReader {
     private static final Parser<MembersProto.Voter> VOTER = Head.parser(MembersProto.Voter.parser());
     private static final Parser<MembersProto.Change> CHANGE = Head.parser(MembersProto.Change.parser());
 
-    private long[] named = new long[8]; // the range bounds read so far
+    private long[] named = new long[8]; // The range bounds that have been read so far.
     private int namedCount;
 
     private MembersReader() {}

@@ -78,7 +78,8 @@ final class MessageReader {
                 long fromSlot = Head.slot(prepare.getFromSlot());
                 long resumeAt = prepare.getResumeAt() == 0 ? fromSlot : Head.slot(prepare.getResumeAt());
                 if (resumeAt < fromSlot) {
-                    throw Head.bad("a question about slots from " + fromSlot + " on resumes at " + resumeAt);
+                    throw Head.bad("a prepare request for the slots from " + fromSlot + " resumes at the earlier slot "
+                            + resumeAt);
                 }
                 return new Message.Prepare(
                         Values.used(Values.fromProto(prepare.getBallot())),

@@ -9,7 +9,7 @@ import dev.multipaxos.wire.proto.ClientProto;
 import dev.multipaxos.wire.proto.ClientProto.ClientHead;
 import java.io.IOException;
 
-/** What the heads of frames between an operator and a member say. */
+/** Encodes and decodes the heads of frames between an operator and a member. */
 final class OperatorFields {
     private static final Parser<ClientProto.Operate> OPERATE = Head.parser(ClientProto.Operate.parser());
     private static final Parser<ClientProto.Operated> OPERATED = Head.parser(ClientProto.Operated.parser());
@@ -50,12 +50,12 @@ final class OperatorFields {
         return new Operate(
                 asked.getId(),
                 task(asked),
-                (int) Head.notNegative("the id of who shall lead", asked.getNode()),
+                (int) Head.notNegative("the id of the new leader", asked.getNode()),
                 Head.notNegative("a slot", asked.getSlot()),
                 Head.notNegative("the size of a snapshot", asked.getBytes()),
                 asked.getChecksum(),
-                Head.notNegative("a place in a snapshot", asked.getOffset()),
-                (int) Head.notNegative("how much is wanted", asked.getMaxBytes()));
+                Head.notNegative("the snapshot offset", asked.getOffset()),
+                (int) Head.notNegative("the maximum response size", asked.getMaxBytes()));
     }
 
     static Operated readOperated(CodedInputStream in, Body body) throws IOException {

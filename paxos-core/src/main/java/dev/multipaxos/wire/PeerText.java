@@ -1,6 +1,6 @@
 package dev.multipaxos.wire;
 
-/** Makes text from peers and clients safe for logs, exceptions and terminals. Stateless; any thread. */
+/** Makes text from peers and clients safe for logs, exceptions and terminals. Stateless and thread-safe. */
 public final class PeerText {
 
     private PeerText() {}

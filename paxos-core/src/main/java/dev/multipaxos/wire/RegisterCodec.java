@@ -18,7 +18,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 
-/** How the log changes the members, and what it says of them. Stateless; any thread. */
+/** Encodes and decodes membership changes and the membership state. Stateless and thread-safe. */
 public final class RegisterCodec {
 
     private static final int IN_COUNTING = -1;
@@ -50,12 +50,7 @@ public final class RegisterCodec {
                 Head.slot(parse("end of a change", SETTLED, body).getVersion()));
     }
 
-    /**
-     * Encodes what the log says of the members.
-     *
-     * @param register the register
-     * @return its encoding
-     */
+    /** Encodes the membership state. */
     public static Bytes encode(Register register) {
         MembersProto.Register.Builder proto = MembersProto.Register.newBuilder()
                 .setVersion(register.version())
@@ -75,17 +70,15 @@ public final class RegisterCodec {
     }
 
     /**
-     * Reads what {@link #encode(Register)} wrote.
+     * Decodes untrusted bytes in the format of {@link #encode(Register)}.
      *
-     * @param bytes anything at all may be in it
-     * @return the register
-     * @throws WireException if it is not valid
+     * @throws WireException if the bytes are invalid
      */
     public static Register decode(Bytes bytes) throws WireException {
         return MembersReader.register(bytes);
     }
 
-    // Where members are, and what is wanted of them.
+    // Member addresses and membership change requests.
 
     static MembersProto.Contact toProto(Contact contact) {
         return MembersProto.Contact.newBuilder()
@@ -119,7 +112,10 @@ public final class RegisterCodec {
                 zone(proto.getZone()));
     }
 
-    /** A zone that a node says of itself may come into the log with it. */
+    /**
+     * Checks the length of a zone name, because the zone that a node announces may enter the log when the node is
+     * added.
+     */
     static String zone(String name) throws WireException {
         if (name.length() > ZONE_MAX) {
             throw Head.bad("a zone whose name has " + name.length() + " characters; " + ZONE_MAX + " are the most");
@@ -127,7 +123,7 @@ public final class RegisterCodec {
         return name;
     }
 
-    /** Reads them one by one to the end of the message, so that one is checked before the next one is allocated. */
+    /** Reads contacts up to the end of the message. Each contact is validated before the next is allocated. */
     static List<Contact> readContacts(CodedInputStream in) throws IOException {
         List<Contact> contacts = new ArrayList<>();
         for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {

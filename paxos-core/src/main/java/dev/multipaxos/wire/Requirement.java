@@ -6,8 +6,8 @@ import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.wire.proto.CommonProto;
 
 /**
- * The conditions for opening a storage, which are checked before anything else in it is read. Fields 1 to 4 are those
- * of {@link Levels}.
+ * The conditions for opening a storage, which are checked before any other data in it is read. Fields 1 to 4 are the
+ * same as in {@link Levels}.
  *
  * @param levels the feature levels that the reader must support
  * @param refusal why this storage must not participate again; empty if it may

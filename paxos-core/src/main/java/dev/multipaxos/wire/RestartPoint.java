@@ -5,8 +5,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The state of a storage at its first start after its last contact with a peer. Every start raises the boot count and
- * the journal position, so an old copy that is started often enough overtakes the original in both. Starts without
- * contact keep the restart point, and peers judge the storage by it.
+ * the journal position, so a stale copy that is started often enough overtakes the original in both. A start without
+ * peer contact does not change the restart point, so peers use the restart point to detect a stale copy.
  *
  * @param bootCount the boot count of that start
  * @param position the durable journal position at that start

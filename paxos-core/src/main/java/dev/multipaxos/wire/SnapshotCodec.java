@@ -176,7 +176,8 @@ public final class SnapshotCodec {
             throw Head.bad("a part of " + Integer.toUnsignedString(length) + " bytes, where " + bytesMax
                     + " are the most; this is no snapshot");
         }
-        byte[] bytes = new byte[Math.min(length, PART_BYTES_FIRST)]; // Grows on demand, so a false length costs little.
+        // The buffer grows on demand, so a corrupt length wastes little memory.
+        byte[] bytes = new byte[Math.min(length, PART_BYTES_FIRST)];
         int read = in.readNBytes(bytes, 0, bytes.length);
         while (read == bytes.length && read < length) {
             bytes = Arrays.copyOf(bytes, (int) Math.min(length, 2L * read));

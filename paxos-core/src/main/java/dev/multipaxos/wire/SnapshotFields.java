@@ -65,7 +65,7 @@ final class SnapshotFields {
             case PeerHead.SNAPSHOT_REQUEST_FIELD_NUMBER -> {
                 PeerProto.SnapshotRequest request = Head.readMessage(in, REQUEST);
                 SnapshotId id = id(request.getId());
-                int maxBytes = (int) Head.notNegative("the part wanted of a snapshot", request.getMaxBytes());
+                int maxBytes = (int) Head.notNegative("the requested snapshot chunk size", request.getMaxBytes());
                 return new Edge.SnapshotRequest(id, offset(id, request.getOffset(), 0), maxBytes);
             }
             case PeerHead.SNAPSHOT_CHUNK_FIELD_NUMBER -> {

@@ -7,8 +7,9 @@ import dev.multipaxos.wire.proto.CommonProto;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Records, in the store of a durable state machine, the data directory and the cluster that the store belongs to. It
- * shares its entry with the {@link Levels}, where earlier versions skip it. They would refuse an entry of its own.
+ * Records, in the store of a durable state machine, the data directory and the cluster that the store belongs to. The
+ * binding shares an entry with the {@link Levels}, because earlier versions skip extra fields there but would reject a
+ * separate entry.
  *
  * @param storageId the storage whose journal was applied to the store
  * @param cluster the id of the cluster or hosted group

@@ -3,15 +3,15 @@ package dev.multipaxos.wire;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
-/** Bytes that are no valid frame or record; the message says what is wrong with them. */
+/** Thrown when bytes are not a valid frame or record. The message describes the problem. */
 public final class WireException extends IOException {
     private static final long serialVersionUID = 1;
 
     /**
-     * Reports bad bytes.
+     * Creates an exception for invalid bytes.
      *
-     * @param message what is wrong
-     * @param cause the parser's complaint, if it made one
+     * @param message a description of the problem
+     * @param cause the parser's exception, or null
      */
     public WireException(String message, @Nullable Throwable cause) {
         super(PeerText.oneLine(message), cause);
