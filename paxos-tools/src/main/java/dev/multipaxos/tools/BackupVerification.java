@@ -45,7 +45,7 @@ final class BackupVerification {
             report.problems().forEach(output::line);
             report.notes().forEach(note -> output.line("note: " + note));
             String slots = report.restorable().stream().map(Slots::toString).collect(Collectors.joining(", "));
-            output.line((report.isIntact() ? "whole: " : "DAMAGED: ")
+            output.line((report.isIntact() ? "intact: " : "DAMAGED: ")
                     + report.files().size() + (report.files().size() == 1 ? " file; " : " files; ")
                     + (slots.isEmpty() ? "nothing" : slots) + " can be restored");
         }

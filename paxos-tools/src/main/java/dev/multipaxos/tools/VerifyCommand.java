@@ -62,7 +62,7 @@ final class VerifyCommand extends DirectoryCommand {
                         + " bytes at the end was not finished; it was never acknowledged, and the next start"
                         + " removes it");
             }
-            out.println((whole ? "whole: " : "DAMAGED: ") + summary.segments().size() + " segments, "
+            out.println((whole ? "intact: " : "DAMAGED: ") + summary.segments().size() + " segments, "
                     + summary.batches() + " batches, " + summary.records() + " records, "
                     + summary.snapshots().size() + " snapshots");
         }
