@@ -57,7 +57,7 @@ final class Certification {
         return write(slot, schema, commit.getStepsList());
     }
 
-    /** This runs before the first write, since each write changes what later steps would be compared with. */
+    /** Runs before the first write, because each write changes the rows that later steps would be compared with. */
     private @Nullable String findConflict(Schema schema, Commit commit) throws SQLException {
         for (int table : commit.getReliedOnList()) {
             if (lastChanges.of(schema.tables().get(table)) > commit.getBaseSlot()) {

@@ -24,14 +24,14 @@ final class SqlCodec {
                 request = Request.parseFrom(
                         UnsafeByteOperations.unsafeWrap(bytes.array(), bytes.offset(), bytes.length()));
             } catch (InvalidProtocolBufferException e) {
-                throw new IllegalArgumentException("this is no request to a SQL database: " + e.getMessage(), e);
+                throw new IllegalArgumentException("not a valid request to a SQL database: " + e.getMessage(), e);
             }
             switch (request.getKindCase()) {
                 case COMMIT -> check(request.getCommit());
                 case MIGRATE, REHEARSE -> {}
                 case KIND_NOT_SET ->
                     throw new IllegalArgumentException(
-                            "this is no request to a SQL database, or one of a later version of paxos-sql");
+                            "not a valid request to a SQL database, or one from a later version of" + " paxos-sql");
             }
             return request;
         }
@@ -64,7 +64,7 @@ final class SqlCodec {
                     : step.getColumnsCount() == step.getValuesCount()
                             && !(step.getDeleted() && step.getValuesCount() > 0);
             if (!makesSense) {
-                throw new IllegalArgumentException("a step of a transaction makes no sense: " + step);
+                throw new IllegalArgumentException("a step of a transaction is malformed: " + step);
             }
         }
     }

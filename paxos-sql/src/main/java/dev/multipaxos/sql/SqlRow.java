@@ -93,8 +93,8 @@ public final class SqlRow {
     private <T> T get(String column, Class<T> type, String what) {
         Object value = get(column);
         if (!type.isInstance(value)) {
-            throw new IllegalArgumentException("column '" + column + "' is no " + what.substring(what.indexOf(' ') + 1)
-                    + ", but " + Cells.describe(value) + (value == null ? ": ask get(…), which gives null" : ""));
+            throw new IllegalArgumentException("column '" + column + "' is not " + what + ", but "
+                    + Cells.describe(value) + (value == null ? ": use get(…), which returns null" : ""));
         }
         return type.cast(value);
     }

@@ -48,8 +48,8 @@ final class GroupCalls implements Route {
     private static final int RETRY_FACTOR_MAX = 16;
 
     /**
-     * Every this many locate requests, one goes to a random host, because the group's last known hosts may be
-     * partitioned and out of date.
+     * One in this many locate requests goes to a random host, because the group's last known hosts may be partitioned
+     * and out of date.
      */
     private static final int ANY_HOST_EVERY = 5;
 

@@ -108,7 +108,7 @@ final class HostClientRuntime implements ClientThread.Work, HostLinks.User {
         links.flush();
     }
 
-    /** Dispatches a response to its group. Other messages, such as news of the catalog's leader, affect no call. */
+    /** Dispatches a response to its group. Other messages, such as a change of the catalog's leader, affect no call. */
     @Override
     public void onMessage(int host, ClientMessage message) throws WireException {
         if (message instanceof ClientMessage.Routed routed) {
