@@ -24,9 +24,9 @@ final class Replicable {
             }
             for (Schema.ForeignKey foreign : Schema.foreignKeys(connection, table.name())) {
                 if (foreign.actsOnUpdate()) {
-                    problems.add(
-                            "table " + table.name() + " has a foreign key with ON UPDATE " + foreign.onUpdate()
-                                    + ": leave that out, and change the children in the transaction that changes the parent's key");
+                    problems.add("table " + table.name() + " has a foreign key with ON UPDATE " + foreign.onUpdate()
+                            + ": remove that clause, and update the children in the transaction that changes"
+                            + " the parent's key");
                 }
                 if (foreign.onDelete().equals("SET DEFAULT")
                         && isComputed(Schema.defaultOf(connection, table.name(), foreign.column()))) {
@@ -49,9 +49,9 @@ final class Replicable {
     private static void checkText(Schema.Created table, List<String> problems) {
         SqlText statement = SqlText.statements(table.sql()).get(0);
         if (statement.has("INITIALLY", "DEFERRED")) {
-            problems.add(
-                    "table " + table.name()
-                            + " has a foreign key that is INITIALLY DEFERRED: leave that out, and insert parents before their children");
+            problems.add("table " + table.name()
+                    + " has a foreign key that is INITIALLY DEFERRED: remove that clause, and insert parents"
+                    + " before their children");
         }
     }
 

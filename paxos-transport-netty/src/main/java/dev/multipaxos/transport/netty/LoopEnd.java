@@ -52,8 +52,8 @@ final class LoopEnd {
                 patienceNanos -= now - looked;
                 if (patienceNanos <= 0) {
                     LOG.warn(
-                            "the client is closed without waiting any longer for its thread {}, which is in the application's"
-                                    + " code at {}",
+                            "closing the client without waiting any longer for its thread {}, which is in"
+                                    + " the application's code at {}",
                             called.getName(),
                             where);
                 }
