@@ -24,7 +24,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** A Chromium without a window, spoken to by its own protocol. Used by one thread. */
+/** A headless Chromium, driven through the DevTools protocol. It is not thread-safe. */
 final class Browser implements AutoCloseable {
     private static final ObjectMapper JSON = new ObjectMapper();
 
@@ -34,7 +34,7 @@ final class Browser implements AutoCloseable {
     private final WebSocket socket;
     private int asked;
 
-    /** {@return the program on the PATH, or what the system property {@code chromium} names} */
+    /** {@return the executable that the system property {@code chromium} names, or else the first on the PATH} */
     static Optional<Path> program() {
         String named = System.getProperty("chromium", "");
         Stream<Path> onPath = Stream.of(System.getenv().getOrDefault("PATH", "").split(File.pathSeparator))
@@ -59,7 +59,7 @@ final class Browser implements AutoCloseable {
                 "--remote-debugging-port=0",
                 "--user-data-dir=" + profile));
         if (System.getProperty("user.name").equals("root")) {
-            command.add("--no-sandbox"); // it does not start as root otherwise
+            command.add("--no-sandbox"); // Chromium's sandbox does not start as root.
         }
         command.add("about:blank");
         process = new ProcessBuilder(command)
@@ -69,7 +69,7 @@ final class Browser implements AutoCloseable {
         Path said = profile.resolve("DevToolsActivePort");
         Trio.await(() -> !process.isAlive() || lines(said).size() == 2);
         if (!process.isAlive()) {
-            throw new IOException(program + " has ended: " + Files.readString(profile.resolve("browser.log")));
+            throw new IOException(program + " exited: " + Files.readString(profile.resolve("browser.log")));
         }
         socket = HttpClient.newHttpClient()
                 .newWebSocketBuilder()
@@ -114,7 +114,7 @@ final class Browser implements AutoCloseable {
             while (true) {
                 String message = messages.poll(60, TimeUnit.SECONDS);
                 if (message == null) {
-                    throw new IllegalStateException("the browser does not answer " + method);
+                    throw new IllegalStateException("the browser did not respond to " + method);
                 }
                 JsonNode answer = JSON.readTree(message);
                 if (answer.path("id").asInt() == id) {
@@ -132,7 +132,7 @@ final class Browser implements AutoCloseable {
         }
     }
 
-    /** Opens a page in a tab of a certain width. */
+    /** Opens a page in a tab of the given width. */
     Tab open(URI page, int width, boolean dark) {
         String target = ask("", "Target.createTarget", Map.of("url", "about:blank"))
                 .get("targetId")
@@ -150,7 +150,7 @@ final class Browser implements AutoCloseable {
         return tab;
     }
 
-    /** One page that is open. */
+    /** An open browser tab. */
     final class Tab {
         private final String session;
         private final int width;
@@ -167,7 +167,7 @@ final class Browser implements AutoCloseable {
                     Map.of("width", width, "height", height, "deviceScaleFactor", 1, "mobile", width < 700));
         }
 
-        /** {@return what an expression of JavaScript gives, as text} */
+        /** {@return the result of a JavaScript expression, as a string} */
         String value(String expression) {
             return ask(session, "Runtime.evaluate", Map.of("expression", "String(" + expression + ")"))
                     .get("result")
@@ -175,7 +175,7 @@ final class Browser implements AutoCloseable {
                     .asText();
         }
 
-        /** {@return a picture of the whole page, as PNG} */
+        /** {@return a PNG screenshot of the full page} */
         byte[] picture() {
             size(Integer.parseInt(value("Math.ceil(document.body.getBoundingClientRect().height)")));
             return Base64.getDecoder()
@@ -190,7 +190,7 @@ final class Browser implements AutoCloseable {
         socket.abort();
         process.destroy();
         process.onExit().join();
-        Trio.await(this::deleteProfile); // the browser's own children may write there for a moment longer
+        Trio.await(this::deleteProfile); // Child processes may still be writing to the profile.
     }
 
     private boolean deleteProfile() {

@@ -9,14 +9,14 @@ import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** The page as people see it. */
+/** Tests the page in a real browser. */
 @Timeout(180)
 class BrowserTest {
 
     @Test
     void a_browser_shows_every_member_and_state_without_scrolling_sideways() throws IOException {
         Optional<Path> program = Browser.program();
-        assumeTrue(program.isPresent(), "no Chromium is on the PATH, nor named by -Dchromium=FILE");
+        assumeTrue(program.isPresent(), "Chromium is not on the PATH and -Dchromium=FILE is not set");
         try (Scene scene = new Scene();
                 Browser browser = new Browser(program.get())) {
             for (int width : new int[] {1280, 390}) {

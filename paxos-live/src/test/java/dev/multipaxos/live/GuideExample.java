@@ -3,7 +3,9 @@ package dev.multipaxos.live;
 import dev.multipaxos.PaxosNode;
 import dev.multipaxos.ranges.Ranges;
 
-/** What {@code docs/guide/live-page.md} shows, so that it compiles; tests take ports that are free. */
+/**
+ * The examples of {@code docs/guide/live-page.md}, kept here so that they compile. The tests use free ports instead.
+ */
 final class GuideExample {
 
     private GuideExample() {}

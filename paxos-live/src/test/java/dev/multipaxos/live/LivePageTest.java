@@ -20,7 +20,9 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(120)
 class LivePageTest {
 
-    /** {@return the whole answer to a request, written by hand: clients refuse to send a Host of one's choice} */
+    /**
+     * {@return the full response to a request} Uses a raw socket, because HTTP clients refuse to set the Host header.
+     */
     private static String ask(URI page, String request, String host) {
         try (Socket socket = new Socket(page.getHost(), page.getPort())) {
             String head = request + " HTTP/1.1\r\n" + (host.isEmpty() ? "" : "Host: " + host + "\r\n") + "\r\n";
@@ -31,7 +33,7 @@ class LivePageTest {
         }
     }
 
-    /** {@return what comes from a page that was closed: nothing, whether it refuses the connection or ends it} */
+    /** {@return the response of a closed page} It is empty whether the page refuses or closes the connection. */
     private static String lateAnswer(URI page) {
         try {
             return ask(page, "GET /", "localhost");
@@ -55,7 +57,7 @@ class LivePageTest {
     }
 
     @Test
-    void a_page_tells_the_members_who_leads_and_the_last_slots_with_their_votes() {
+    void a_page_reports_the_members_the_leader_and_the_last_slots() {
         try (Trio trio = new Trio();
                 LivePage page = LivePage.of(trio.leader(), "0")) {
             PaxosNode<Long, Long> leader = trio.leader();
@@ -74,7 +76,7 @@ class LivePageTest {
     }
 
     @Test
-    void a_leader_counts_the_votes_of_a_majority_for_what_is_chosen() {
+    void a_leader_reports_the_voters_of_a_chosen_slot() {
         try (Trio trio = new Trio()) {
             PaxosNode<Long, Long> leader = trio.leader();
             int cut = trio.nodes.stream()
@@ -83,7 +85,7 @@ class LivePageTest {
                     .orElseThrow()
                     .status()
                     .node();
-            trio.nodes.get(cut - 1).close(); // so that no slot is held by every member, and none is cleared
+            trio.nodes.get(cut - 1).close(); // No slot is then held by every member, so no slot is cleared.
             leader.propose(5L).join();
             List<LogSlot> slots = leader.lastSlots(1).join();
             assertThat(slots).hasSize(1);
@@ -94,7 +96,7 @@ class LivePageTest {
     }
 
     @Test
-    void a_page_shows_what_the_pages_of_others_say_and_who_is_silent() {
+    void a_page_shows_the_status_from_other_pages_and_marks_unreachable_ones() {
         try (Trio trio = new Trio();
                 LivePage second = LivePage.of(trio.nodes.get(1), "localhost:0")) {
             LivePage third = LivePage.of(trio.nodes.get(2), " 127.0.0.1:0 ");
@@ -118,7 +120,7 @@ class LivePageTest {
     }
 
     @Test
-    void a_host_name_with_an_underscore_works_for_the_own_page_and_for_others() {
+    void a_host_name_with_an_underscore_works_for_the_local_page_and_for_remote_pages() {
         try (Trio trio = new Trio();
                 LivePage member = LivePage.of(trio.nodes.get(1), "orders_db_2.localhost:0")) {
             assertThat(json(member.address(), "/member").get("node").asInt()).isEqualTo(2);
@@ -136,7 +138,7 @@ class LivePageTest {
     }
 
     @Test
-    void an_election_is_told_by_those_who_live() {
+    void a_surviving_member_reports_the_election_of_a_new_leader() {
         try (Trio trio = new Trio()) {
             PaxosNode<Long, Long> before = trio.leader();
             PaxosNode<Long, Long> other = trio.nodes.stream()
@@ -157,7 +159,7 @@ class LivePageTest {
     }
 
     @Test
-    void only_a_browser_that_names_this_machine_may_look_and_only_look() {
+    void a_page_accepts_only_get_requests_with_a_loopback_host_header() {
         try (LivePage page = LivePage.ofMembers("0")) {
             assertThat(ask(page.address(), "GET /", "LocalHost:1234"))
                     .startsWith("HTTP/1.1 200 ")
@@ -174,7 +176,7 @@ class LivePageTest {
     }
 
     @Test
-    void silent_browsers_hold_up_neither_others_nor_the_end() throws IOException {
+    void stalled_connections_block_neither_other_requests_nor_close() throws IOException {
         List<Socket> silent = new ArrayList<>();
         LivePage page = LivePage.ofMembers("0");
         try {
@@ -196,7 +198,7 @@ class LivePageTest {
     }
 
     @Test
-    void a_wrong_or_taken_address_is_named() {
+    void an_invalid_or_occupied_address_is_named_in_the_error() {
         assertThatThrownBy(() -> LivePage.ofMembers("localhost"))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("localhost:8081")
@@ -212,7 +214,7 @@ class LivePageTest {
     }
 
     @Test
-    void what_is_text_stays_text() {
+    void json_strings_escape_markup_and_control_characters() {
         assertThat(Json.of("</script>\"\\\n\ud800")).isEqualTo("\"\\u003c/script>\\u0022\\u005c\\u000a\\ud800\"");
     }
 }

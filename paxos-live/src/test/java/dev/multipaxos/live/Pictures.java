@@ -4,15 +4,15 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/** Takes the pictures of the guide: {@code bin/live-pictures}. */
+/** Takes the screenshots for the guide. Run it with {@code bin/live-pictures}. */
 final class Pictures {
 
     private Pictures() {}
 
     /**
-     * Takes them.
+     * Takes the screenshots.
      *
-     * @param args the directory to put them in
+     * @param args the output directory
      */
     public static void main(String[] args) throws IOException {
         Path program = Browser.program()

@@ -30,7 +30,7 @@ class RangeSurveyTest {
     }
 
     @Test
-    void a_rate_comes_only_of_two_counts_of_one_leader() {
+    void a_rate_is_computed_only_from_two_samples_of_the_same_leader() {
         CallRates rates = new CallRates();
         assertThat(rates.next(List.of(range(1, 1, 100), range(2, 1, 100), range(3, 1, 100), range(4, 1, 9)), 0))
                 .isEmpty();
@@ -42,7 +42,7 @@ class RangeSurveyTest {
     }
 
     @Test
-    void ranges_are_asked_only_for_a_look_and_no_rate_spans_a_time_without_looks() {
+    void ranges_are_polled_only_on_demand_and_no_rate_spans_an_idle_period() {
         try (RangeSurvey survey =
                 new RangeSurvey(() -> List.of(range(1, 1, 100L * asked.incrementAndGet())), nanos::get)) {
             assertThat(asked).hasValue(0);
@@ -56,7 +56,7 @@ class RangeSurveyTest {
     }
 
     @Test
-    void a_look_does_not_wait_for_silent_ranges_and_close_ends_the_question() {
+    void a_request_does_not_wait_for_unresponsive_ranges_and_close_interrupts_the_poll() {
         AtomicBoolean interrupted = new AtomicBoolean();
         RangeSurvey survey = new RangeSurvey(
                 () -> {
@@ -78,7 +78,7 @@ class RangeSurveyTest {
     }
 
     @Test
-    void a_failure_is_told_beside_what_was_known_until_there_is_an_answer_again() {
+    void a_failed_poll_is_reported_with_the_last_known_status_until_a_poll_succeeds() {
         try (RangeSurvey survey = new RangeSurvey(
                 () -> {
                     if (asked.incrementAndGet() == 2) {

@@ -39,8 +39,8 @@ class RangesPageTest {
     }
 
     /**
-     * {@return ranges on five hosts: the second begins at markup, the third splits, the 700th is silent, the 900th
-     * unled}
+     * {@return ranges on five hosts} The start key of the second is markup, the third is splitting, the 700th does not
+     * respond, and the 900th has no leader.
      */
     static List<RangeStatus> ranges(int count) {
         return IntStream.range(0, count)
@@ -64,7 +64,7 @@ class RangesPageTest {
     }
 
     @Test
-    void a_page_tells_the_ranges_of_a_server_and_that_its_client_was_closed() throws IOException {
+    void a_page_reports_the_ranges_of_a_server_and_that_its_client_was_closed() throws IOException {
         String address;
         try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             address = "127.0.0.1:" + free.getLocalPort();
@@ -90,7 +90,7 @@ class RangesPageTest {
     }
 
     @Test
-    void an_address_that_cannot_be_read_or_is_taken_is_refused() {
+    void an_invalid_or_occupied_address_is_rejected() {
         assertThatThrownBy(() -> new RangesPage(List::of, "here")).hasMessageContaining("must look like 8081");
         try (RangesPage page = new RangesPage(List::of, "0")) {
             String taken = page.address().getAuthority();
@@ -99,9 +99,9 @@ class RangesPageTest {
     }
 
     @Test
-    void a_browser_shows_one_range_and_a_thousand_and_keys_stay_text() throws IOException {
+    void a_browser_shows_up_to_a_thousand_ranges_and_renders_keys_as_text() throws IOException {
         Optional<Path> program = Browser.program();
-        assumeTrue(program.isPresent(), "no Chromium is on the PATH, nor named by -Dchromium=FILE");
+        assumeTrue(program.isPresent(), "Chromium is not on the PATH and -Dchromium=FILE is not set");
         try (RangesPage one = new RangesPage(() -> ranges(1), "0");
                 RangesPage few = new RangesPage(() -> ranges(4), "0");
                 RangesPage many = new RangesPage(() -> ranges(1_000), "0");

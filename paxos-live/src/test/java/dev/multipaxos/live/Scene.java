@@ -7,8 +7,8 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * A state that lasts and shows every state of a slot: a member is cut off, so what is chosen since is cleared nowhere;
- * then the disk of another one hangs, so what the leader proposes stays open.
+ * A cluster that is frozen with slots in every state. One member is partitioned, so slots that are chosen afterwards
+ * are never cleared. Then the disk of another member hangs, so the leader's next proposals stay in flight.
  */
 final class Scene implements AutoCloseable {
     private final Trio trio = new Trio();
@@ -16,7 +16,7 @@ final class Scene implements AutoCloseable {
     private final List<LivePage> others;
 
     Scene() {
-        PaxosNode<Long, Long> leader = trio.nodes.get(0); // always the same, since the guide speaks of it
+        PaxosNode<Long, Long> leader = trio.nodes.get(0); // The guide refers to node 1 as the leader.
         leader.transferLeadership(1).join();
         Trio.await(() -> leader.status().isLeader());
         others = List.of(LivePage.of(trio.nodes.get(1), "0"), LivePage.of(trio.nodes.get(2), "0"));
@@ -35,10 +35,10 @@ final class Scene implements AutoCloseable {
         for (long i = 0; i < 7; i++) {
             leader.propose(i).join();
         }
-        trio.disks.get(1).hold(); // it hears the leader, which goes on to lead, and its votes wait
-        for (long i = 0; i < 4; i++) { // one slot for each
+        trio.disks.get(1).hold(); // Node 2 still follows the leader, but its votes wait for the disk.
+        for (long i = 0; i < 4; i++) { // Each command gets its own slot.
             long before = top(leader);
-            CompletableFuture<Long> unused = leader.propose(i); // never answered
+            CompletableFuture<Long> unused = leader.propose(i); // This request never completes.
             Trio.await(() -> top(leader) > before);
         }
     }

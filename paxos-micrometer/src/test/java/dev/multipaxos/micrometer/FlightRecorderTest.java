@@ -18,11 +18,11 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(120)
 class FlightRecorderTest {
 
-    /** Those of an image that has no more than a node needs; the page about dependencies makes one. */
+    /** The minimal modules that a node needs. The guide's page on dependencies builds a runtime image from them. */
     private static final String MODULES = "java.base,java.logging,jdk.unsupported,java.naming,java.xml";
 
     @Test
-    void a_recording_shows_what_a_node_does(@TempDir Path directory) throws IOException {
+    void a_recording_contains_the_events_of_a_node(@TempDir Path directory) throws IOException {
         Path file = directory.resolve("node.jfr");
         try (Recording recording = new Recording()) {
             List.of("Force", "Apply", "Snapshot", "LeaderChange")
@@ -43,7 +43,7 @@ class FlightRecorderTest {
     }
 
     @Test
-    void a_java_without_the_flight_recorder_runs_a_node() throws Exception {
+    void a_node_runs_on_a_jvm_without_the_flight_recorder() throws Exception {
         Process process = new ProcessBuilder(
                         Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                         "--limit-modules",

@@ -26,13 +26,13 @@ import jdk.jfr.ValueDescriptor;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** The page about metrics has a row for each, with its names and tags, and none for anything else. */
+/** Checks that the guide's metrics page has exactly one row for each metric, with its names and tags. */
 @Timeout(120)
 class MetricsPageTest {
 
     private static final Path PAGE = Path.of("../docs/guide/metrics.md");
 
-    /** Fields that each event has. */
+    /** The fields that JFR adds to every event. */
     private static final Set<String> JAVAS_OWN = Set.of("startTime", "duration", "eventThread", "stackTrace");
 
     @Test
@@ -93,7 +93,7 @@ class MetricsPageTest {
     }
 
     @Test
-    void the_page_says_what_to_do_about_each_alert() throws IOException {
+    void the_page_lists_every_alert_with_its_severity() throws IOException {
         Path alerts = Path.of("src/main/resources/dev/multipaxos/micrometer/alerts.yml");
         Pattern alert =
                 Pattern.compile("- alert: (\\w+)|severity: (\\w+)|^\\| `(Paxos\\w+)` \\| (\\w+) ", Pattern.MULTILINE);

@@ -11,7 +11,7 @@ import java.io.OutputStream;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 
-/** What an application without a framework does to be scraped by Prometheus; the page about metrics shows it. */
+/** Serves metrics to Prometheus without a web framework. The guide's metrics page shows this code. */
 final class MetricsServer {
 
     private MetricsServer() {}

@@ -35,7 +35,7 @@ class PaxosMetricsTest {
     }
 
     @Test
-    void what_a_node_does_is_in_the_registry() {
+    void the_operations_and_status_of_a_node_appear_in_the_registry() {
         try (Sums sums = new Sums(1)) {
             PaxosNode<Long, Long> node = sums.node(1);
             new PaxosMetrics(node).bindTo(registry);
@@ -69,7 +69,7 @@ class PaxosMetricsTest {
     }
 
     @Test
-    void what_keeps_a_node_from_its_work_has_a_name() {
+    void a_health_problem_is_reported_with_its_reason() {
         try (Sums sums = new Sums(1)) {
             new PaxosMetrics(sums.node(1)).bindTo(registry);
             Sums.await(() -> value("paxos.ready") == 1);
@@ -85,14 +85,16 @@ class PaxosMetricsTest {
     }
 
     @Test
-    void a_closed_node_is_seen_as_stopped_until_its_metrics_are_closed() {
+    void a_closed_node_is_reported_as_stopped_until_its_metrics_are_closed() {
         try (Sums sums = new Sums(1)) {
             PaxosMetrics metrics = new PaxosMetrics(sums.node(1));
             metrics.bindTo(registry);
             sums.node(1).close();
             assertThat(value("paxos.role", "role", "stopped")).isEqualTo(1);
             assertThat(value("paxos.failed")).isZero();
-            assertThat(value("paxos.ready")).as("a closed node need not be").isNaN();
+            assertThat(value("paxos.ready"))
+                    .as("readiness does not apply to a closed node")
+                    .isNaN();
             assertThat(registry.getMeters())
                     .filteredOn(meter -> !meter.getId().getName().equals("paxos.ready"))
                     .allSatisfy(PaxosMetricsTest::hasValue);
@@ -108,7 +110,7 @@ class PaxosMetricsTest {
     }
 
     @Test
-    void a_node_that_is_started_again_takes_the_place_of_the_one_before() {
+    void the_metrics_of_a_restarted_node_replace_those_of_its_previous_run() {
         try (Sums sums = new Sums(1)) {
             PaxosMetrics before = new PaxosMetrics(sums.node(1));
             before.bindTo(registry);
@@ -120,7 +122,7 @@ class PaxosMetricsTest {
             assertThat(value("paxos.role", "role", "stopped")).isZero();
             again.propose(1L).join();
             assertThat(registry.get("paxos.propose").timer().count()).isEqualTo(1);
-            before.close(); // late
+            before.close(); // A late close must not remove the new meters.
             assertThat(registry.getMeters()).hasSize(meters);
             after.close();
             assertThat(registry.getMeters()).isEmpty();
@@ -128,7 +130,7 @@ class PaxosMetricsTest {
     }
 
     @Test
-    void nodes_of_one_process_share_a_registry_and_a_member_that_was_removed_is_no_peer_any_more() {
+    void nodes_can_share_a_registry_and_a_removed_member_loses_its_peer_gauges() {
         try (Sums sums = new Sums(3)) {
             for (PaxosNode<Long, Long> node : sums.nodes) {
                 new PaxosMetrics(node, Tags.of("cluster", "sums")).bindTo(registry);
@@ -148,7 +150,7 @@ class PaxosMetricsTest {
             assertThat(value("paxos.members", "member", "1")).isEqualTo(2);
             Sums.await(() -> value("paxos.role", "member", "3", "role", "stopped") == 1);
             assertThat(value("paxos.failed", "member", "3"))
-                    .as("it was removed")
+                    .as("removal is not a failure")
                     .isZero();
             assertThat(value("paxos.peer.connected", "member", "3", "peer", "1"))
                     .isNaN();
@@ -156,7 +158,7 @@ class PaxosMetricsTest {
     }
 
     @Test
-    void the_gauge_of_a_removed_member_goes_while_the_state_machine_lags() {
+    void the_gauge_of_a_removed_member_is_dropped_even_while_the_state_machine_lags() {
         CompletableFuture<Void> mayApply = new CompletableFuture<>();
         try (Sums sums = new Sums(3)) {
             sums.node(1).propose(1L).join();
@@ -199,7 +201,7 @@ class PaxosMetricsTest {
     }
 
     @Test
-    void two_running_nodes_with_the_same_tags_are_told_apart_by_nobody_which_the_log_says() {
+    void binding_two_running_nodes_with_the_same_tags_logs_a_warning() {
         ListAppender<ILoggingEvent> log = new ListAppender<>();
         Logger logger = (Logger) LoggerFactory.getLogger(Looks.class);
         logger.addAppender(log);
@@ -222,7 +224,7 @@ class PaxosMetricsTest {
     }
 
     @Test
-    void nobody_has_to_keep_the_metrics() {
+    void metrics_survive_garbage_collection_without_a_reference_to_the_binder() {
         try (Sums sums = new Sums(1)) {
             new PaxosMetrics(sums.node(1)).bindTo(registry);
             double before = total("paxos.journal.written", "member", "1");
@@ -233,7 +235,7 @@ class PaxosMetricsTest {
     }
 
     @Test
-    void a_registry_that_refuses_a_metric_gets_none_and_the_node_goes_on() {
+    void a_registry_that_rejects_one_meter_gets_no_meters_and_the_node_keeps_running() {
         registry.config().meterFilter(new MeterFilter() {
             @Override
             public Meter.Id map(Meter.Id id) {
@@ -252,7 +254,7 @@ class PaxosMetricsTest {
     }
 
     @Test
-    void a_metric_that_was_filtered_out_is_missed_by_nobody() {
+    void filtering_out_a_metric_affects_neither_the_node_nor_other_metrics() {
         registry.config().meterFilter(MeterFilter.denyNameStartsWith("paxos.propose"));
         try (Sums sums = new Sums(1)) {
             PaxosMetrics metrics = new PaxosMetrics(sums.node(1));

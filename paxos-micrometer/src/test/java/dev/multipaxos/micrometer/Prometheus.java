@@ -21,7 +21,7 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
-/** A Prometheus of the test's own, which scrapes some ports of this machine each second. */
+/** A Prometheus process for one test. It scrapes the given local ports every second. */
 final class Prometheus implements AutoCloseable {
 
     private final Process process;
@@ -29,7 +29,7 @@ final class Prometheus implements AutoCloseable {
     private final Path log;
     private final HttpClient http = HttpClient.newHttpClient();
 
-    /** {@return the program, if it is installed} */
+    /** {@return the Prometheus executable, if it is installed} */
     static Optional<Path> program() {
         return Pattern.compile(File.pathSeparator, Pattern.LITERAL)
                 .splitAsStream(System.getenv().getOrDefault("PATH", ""))
@@ -67,13 +67,13 @@ final class Prometheus implements AutoCloseable {
         }
     }
 
-    /** {@return whether it answers} Fails if it has ended. */
+    /** {@return whether Prometheus is ready} Fails if the process has exited. */
     boolean isReady() {
         try {
             assertThat(process.isAlive()).as(() -> read(log)).isTrue();
             return get("/-/ready").statusCode() == 200;
         } catch (IOException e) {
-            return false; // it does not listen yet
+            return false; // Prometheus is not listening yet.
         }
     }
 
@@ -85,12 +85,12 @@ final class Prometheus implements AutoCloseable {
         }
     }
 
-    /** {@return the series that a query finds now} */
+    /** {@return the series that an instant query returns} */
     JsonNode query(String query) throws IOException {
         return ask("/api/v1/query?query=" + URLEncoder.encode(query, UTF_8)).get("result");
     }
 
-    /** {@return what is under {@code data} of an answer} */
+    /** {@return the {@code data} field of the API response} */
     JsonNode ask(String path) throws IOException {
         HttpResponse<String> answer = get(path);
         assertThat(answer.statusCode()).as(() -> path + ": " + answer.body()).isEqualTo(200);

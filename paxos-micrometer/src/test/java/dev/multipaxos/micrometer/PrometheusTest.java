@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What the dashboard and the alerts ask for is there, as Prometheus itself sees it. */
+/** Runs the queries of the dashboard and the alerts against a real Prometheus. */
 @Timeout(300)
 class PrometheusTest {
 
@@ -31,7 +31,7 @@ class PrometheusTest {
 
     private static final Pattern RULE = Pattern.compile("(?m)^ *expr: (.*) (?:==|>) [0-9.]+$");
 
-    /** {@return all queries of the dashboard, as Grafana would ask them} */
+    /** {@return all queries of the dashboard, with Grafana's variables substituted} */
     private static Set<String> dashboard() throws IOException {
         Set<String> queries = new LinkedHashSet<>();
         JsonNode board =
@@ -46,7 +46,7 @@ class PrometheusTest {
         return queries;
     }
 
-    /** {@return what each alert compares with a number} */
+    /** {@return the expression that each alert compares with its threshold} */
     private static Set<String> alerts() throws IOException {
         String text = Files.readString(ALERTS);
         Set<String> queries = new LinkedHashSet<>();
@@ -68,7 +68,7 @@ class PrometheusTest {
         node.snapshot().join();
     }
 
-    /** {@return whether there are series, and each has a number} */
+    /** {@return whether the result has at least one series and no value is NaN} */
     private static boolean hasNumbers(JsonNode series) {
         boolean all = !series.isEmpty();
         for (JsonNode each : series) {
@@ -78,8 +78,8 @@ class PrometheusTest {
     }
 
     @Test
-    void every_query_of_the_dashboard_and_of_the_alerts_finds_data_and_an_alert_tells_of_a_node_that_fails(
-            @TempDir Path directory) throws IOException {
+    void every_dashboard_and_alert_query_returns_data_and_a_failed_node_fires_an_alert(@TempDir Path directory)
+            throws IOException {
         Optional<Path> program = Prometheus.program();
         assumeTrue(
                 program.isPresent(),

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 /** Applications serialise the status types with Jackson. The test is in this module because it has Jackson. */
 class StatusJsonTest {
 
-    /** NodeStatus as it was while it was a record. */
+    /** The earlier definition of {@code NodeStatus}, which was a record. */
     record Earlier(
             int node,
             int group,
@@ -56,7 +56,7 @@ class StatusJsonTest {
                     .addSerializer(Duration.class, ToStringSerializer.instance));
 
     @Test
-    @SuppressWarnings("deprecation") // the constructor of the earlier record
+    @SuppressWarnings("deprecation") // Calls the constructor of the earlier record.
     void a_node_status_has_the_properties_and_values_of_the_earlier_record() {
         Ballot ballot = new Ballot(4, 3);
         Instant time = Instant.ofEpochSecond(9);

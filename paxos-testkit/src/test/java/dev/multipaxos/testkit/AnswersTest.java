@@ -25,11 +25,14 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** What {@code apply} answers is between it and its caller: no answer stops a member. Three members, and a client. */
+/**
+ * Checks that the result of {@code apply} affects only its caller and never stops a member. The tests use three members
+ * and a client.
+ */
 @Timeout(120)
 class AnswersTest {
 
-    /** Answers with the text that was there before under the first letter, as {@code Map.put} does: null at first. */
+    /** Stores each word under its first letter and returns the previous word or null, like {@code Map.put}. */
     private static final class Words<R> implements StateMachine<String, R> {
         private final Answer<R> answer;
         private final Map<String, String> words = new TreeMap<>();
@@ -79,13 +82,13 @@ class AnswersTest {
         return new Service<>(() -> new Words<>(answer), id -> Codec.utf8(), answers);
     }
 
-    @SuppressWarnings("NullAway") // as Map.put does
+    @SuppressWarnings("NullAway") // Returns null, like Map.put.
     private static String asIs(@Nullable String before) {
         return before;
     }
 
     @Test
-    void null_is_an_answer_like_any_other_for_members_and_clients() throws IOException {
+    void a_null_result_is_returned_to_members_and_clients() throws IOException {
         try (Service<String, String> service = service(AnswersTest::asIs, Codec.utf8())) {
             assertThat(service.node(1).propose("ant").join()).isNull();
             assertThat(service.node(2).propose("bee").join()).isNull();
@@ -96,7 +99,7 @@ class AnswersTest {
     }
 
     @Test
-    void a_number_may_be_null_too() throws IOException {
+    void a_numeric_result_may_be_null() throws IOException {
         try (Service<String, Long> service = service(AnswersTest::length, Codec.int64())) {
             assertThat(service.node(1).propose("horse").join()).isNull();
             assertThat(service.client.propose("dog").join()).isNull();
@@ -104,18 +107,19 @@ class AnswersTest {
         }
     }
 
-    @SuppressWarnings("NullAway") // what an application may answer
+    @SuppressWarnings("NullAway") // An application may return null.
     private static Long length(@Nullable String before) {
         return before == null ? null : Long.valueOf(before.length());
     }
 
-    @SuppressWarnings("NullAway") // what an application may answer
+    @SuppressWarnings("NullAway") // An application may return null.
     private static Bytes bytes(@Nullable String before) {
         return before == null ? null : Bytes.utf8(before);
     }
 
     @Test
-    void where_the_codec_has_no_null_the_call_fails_and_says_that_the_command_was_executed() throws IOException {
+    void a_null_result_that_the_codec_cannot_encode_fails_the_request_and_reports_the_command_as_executed()
+            throws IOException {
         try (Service<String, Bytes> service = service(AnswersTest::bytes, Codec.bytes())) {
             for (int id = 1; id <= 3; id++) {
                 PaxosNode<String, Bytes> node = service.node(id);
@@ -135,7 +139,10 @@ class AnswersTest {
         }
     }
 
-    /** Cannot say the text "odd", nor a text that ends in "!", at which its stack overflows. */
+    /**
+     * Returns a codec that cannot encode "odd", overflows the stack on a text that ends in "!", and cannot decode
+     * "one".
+     */
     private static Codec<String> choosy() {
         return Codec.of(
                 text -> {
@@ -156,7 +163,7 @@ class AnswersTest {
     }
 
     @Test
-    void an_answer_that_its_codec_cannot_encode_or_decode_costs_only_its_call() throws IOException {
+    void a_result_that_cannot_be_encoded_or_decoded_fails_only_its_own_request() throws IOException {
         try (Service<String, String> service = service(before -> before == null ? "none" : before, choosy())) {
             for (String word : List.of("odd", "one", "owl!", "ox")) {
                 service.node(1).propose(word).exceptionally(thrown -> "").join();
@@ -177,7 +184,7 @@ class AnswersTest {
     }
 
     @Test
-    void members_start_again_with_all_that_was_answered_with_null() throws IOException {
+    void commands_with_null_results_survive_a_restart() throws IOException {
         try (Service<String, Bytes> service = service(AnswersTest::bytes, Codec.bytes())) {
             service.node(1).propose("ant").exceptionally(thrown -> Bytes.EMPTY).join();
             service.node(2).snapshot().join();
@@ -188,9 +195,12 @@ class AnswersTest {
         }
     }
 
-    /** An answer is decoded before its slot has ended, which is the earliest that a caller can know of it. */
+    /**
+     * Reads the status from the codec, because decoding is the earliest point at which a caller can see a result. It
+     * happens before the slot is finished.
+     */
     @Test
-    void the_status_shows_a_slot_as_soon_as_a_command_in_it_is_answered() throws IOException {
+    void the_status_shows_a_slot_as_executed_as_soon_as_one_of_its_commands_returns() throws IOException {
         AtomicReference<LongSupplier> status = new AtomicReference<>(() -> 0);
         Codec<String> shown = Codec.of(
                 text -> new byte[1],
@@ -207,7 +217,7 @@ class AnswersTest {
     }
 
     @Test
-    void null_is_no_command() throws IOException {
+    void a_null_command_is_rejected() throws IOException {
         try (Service<String, String> service = service(AnswersTest::asIs, Codec.utf8())) {
             assertThatThrownBy(() -> service.node(1).propose(asIs(null)))
                     .isInstanceOf(NullPointerException.class)

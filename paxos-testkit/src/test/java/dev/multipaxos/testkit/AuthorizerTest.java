@@ -23,7 +23,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** What clients may do, over real sockets. */
+/** Tests the authorization of clients over TCP. */
 @Timeout(120)
 class AuthorizerTest {
 
@@ -69,7 +69,7 @@ class AuthorizerTest {
     }
 
     @Test
-    void a_client_does_what_it_may_and_is_told_what_it_may_not() {
+    void permitted_actions_succeed_and_other_actions_are_rejected_with_the_reason() {
         try (PaxosNode<Long, Long> node = started();
                 PaxosClient<Long, Long> client = client(addresses[0])) {
             assertThat(node.propose(1L, LONG).join()).isEqualTo(1);
@@ -102,7 +102,7 @@ class AuthorizerTest {
     }
 
     @Test
-    void an_operator_is_asked_for_too() throws IOException {
+    void operator_requests_are_authorized_too() throws IOException {
         try (PaxosNode<Long, Long> node = started();
                 Operator operator = Operator.start(NettyTransport.tcp())) {
             assertThat(operator.status(addresses[0]).join().node())
@@ -117,7 +117,7 @@ class AuthorizerTest {
     }
 
     @Test
-    void an_authorizer_that_fails_refuses_the_client_and_harms_no_member() {
+    void an_authorizer_that_throws_rejects_the_client_and_does_not_stop_the_member() {
         fails = true;
         try (PaxosNode<Long, Long> node = started();
                 PaxosClient<Long, Long> client = client(addresses[0])) {
@@ -130,7 +130,7 @@ class AuthorizerTest {
     }
 
     @Test
-    void a_node_that_joins_asks_its_authorizer_too() {
+    void a_joining_node_uses_its_authorizer_too() {
         try (PaxosNode<Long, Long> first = started();
                 PaxosNode<Long, Long> second =
                         node().join(new Member(2, addresses[1]), addresses[0]).start()) {

@@ -43,7 +43,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What was backed up can be had again, by another cluster, as it was at any slot. */
+/** Checks that a backup can be restored into a new cluster, at any slot that it covers. */
 class BackupTest {
 
     @TempDir
@@ -91,7 +91,7 @@ class BackupTest {
     }
 
     @Test
-    void a_backup_under_load_becomes_another_cluster_with_other_members_and_limits() throws Exception {
+    void a_backup_is_restored_into_a_cluster_with_different_members_and_limits() throws Exception {
         Path file = place.resolve("backup");
         long before;
         try (Service<Long, Long> service = Service.steady(Cluster.Counter::new, id -> Codec.int64(), Codec.int64());
@@ -102,7 +102,7 @@ class BackupTest {
             assertThat(member).isNotEqualTo(service.address(SteadyLeader.LEADER));
             service.client.propose(2L).join();
             before = operator.backUp(member, out);
-            service.client.propose(100L).join(); // which is not in it
+            service.client.propose(100L).join(); // This command is not in the backup.
         }
         Membership members = members(2);
         for (int node = 1; node <= 2; node++) {
@@ -124,7 +124,7 @@ class BackupTest {
     }
 
     @Test
-    void a_directory_that_is_kept_up_to_date_gives_each_slot_and_time_back() throws Exception {
+    void a_continuous_backup_can_be_restored_to_any_point_in_time() throws Exception {
         Path backups = place.resolve("backups");
         List<Instant> times = new ArrayList<>();
         Bookmark seen = new Bookmark();
@@ -133,7 +133,7 @@ class BackupTest {
                 Operator operator = Operator.start(NettyTransport.tcp())) {
             service.client.propose(1L).join();
             List<String> members = List.of(service.address(1), service.address(2), service.address(3));
-            for (int life = 1; life <= 2; life++) { // the second goes on where the first has ended
+            for (int life = 1; life <= 2; life++) { // The second run continues where the first stopped.
                 Duration every = life == 1 ? Duration.ofDays(1) : Duration.ofMillis(300);
                 Thread keeper = new Thread(() -> {
                     try {
@@ -146,7 +146,7 @@ class BackupTest {
                 Cluster.await(() -> failure.get() != null || lastSlotIn(backups) > 0);
                 for (int i = 0; i < 5; i++) {
                     times.add(Instant.now());
-                    Thread.sleep(2); // so that each command has a time of its own
+                    Thread.sleep(2); // Gives each command a distinct timestamp.
                     service.client.propose(1L, seen).join();
                 }
                 Cluster.await(() -> failure.get() != null || lastSlotBehindTheFirst(backups) >= seen.slot());
@@ -177,7 +177,7 @@ class BackupTest {
     }
 
     @Test
-    void what_is_older_than_a_backup_can_be_deleted() throws Exception {
+    void files_older_than_a_full_backup_can_be_deleted() throws Exception {
         Path backups = place.resolve("backups");
         AtomicReference<Throwable> failure = new AtomicReference<>();
         Bookmark seen = new Bookmark();
@@ -213,7 +213,7 @@ class BackupTest {
                 Files.delete(file);
             }
         }
-        for (Path file : files.subList(2, files.size())) { // so that the log has to do it
+        for (Path file : files.subList(2, files.size())) { // The restore must then replay the log files.
             Files.delete(file);
         }
         Membership alone = members(1);
@@ -224,7 +224,7 @@ class BackupTest {
         assertThat(sum(start(1, alone, Limits.defaults().alpha()))).isEqualTo(last);
     }
 
-    /** What the log holds, however new the newest backup is. */
+    /** Returns the last slot that can be restored from the first full backup and the log files alone. */
     private long lastSlotBehindTheFirst(Path backups) {
         Path view = place.resolve("view");
         try {
@@ -256,7 +256,7 @@ class BackupTest {
         try (Restoration restoration = Restoration.ofBackup(backups)) {
             return restoration.slot();
         } catch (IOException e) {
-            return 0; // none yet
+            return 0; // There is no backup yet.
         }
     }
 
@@ -270,7 +270,7 @@ class BackupTest {
     }
 
     @Test
-    void one_survivor_founds_a_new_cluster_and_the_old_members_stay_out() throws Exception {
+    void a_new_cluster_is_restored_from_one_survivor_and_old_members_cannot_connect() throws Exception {
         Membership old = members(3);
         int alpha = Limits.defaults().alpha();
         for (int node = 1; node <= 3; node++) {
@@ -314,11 +314,11 @@ class BackupTest {
     }
 
     @Test
-    void what_a_session_has_sent_behind_a_backup_is_there_though_the_session_is_not_kept() throws Exception {
+    void a_restore_without_sessions_still_applies_the_commands_logged_after_the_full_backup() throws Exception {
         Path backups = place.resolve("backups");
         Membership alone = members(1);
         PaxosNode<Long, Long> node = start(1, alone, 256);
-        add(node, 1); // begins the session
+        add(node, 1); // Opens the session.
         try (Operator operator = Operator.start(NettyTransport.tcp())) {
             Thread keeper = new Thread(() -> {
                 try {
@@ -330,7 +330,7 @@ class BackupTest {
             keeper.start();
             Cluster.await(() -> lastSlotIn(backups) > 0);
             add(node, 4);
-            Bookmark last = new Bookmark(); // The status may not show a slot yet whose command is answered.
+            Bookmark last = new Bookmark(); // The status may not yet show the slot of a completed command.
             node.propose(1L, last).join();
             Cluster.await(() -> lastSlotIn(backups) >= last.slot());
             keeper.interrupt();
@@ -346,9 +346,9 @@ class BackupTest {
         assertThat(copy.status().load().sessions()).isZero();
     }
 
-    /** A member that was away gets a snapshot of the others, and is all that is left before it has read that. */
+    /** Models a lagging member that has received a snapshot and becomes the only survivor before it restores it. */
     @Test
-    void a_snapshot_that_a_survivor_has_just_got_counts_more_than_its_votes() throws Exception {
+    void an_unverified_snapshot_of_a_survivor_takes_precedence_over_its_votes() throws Exception {
         Membership alone = members(1);
         MemoryStorage others = new MemoryStorage();
         try (PaxosNode<Long, Long> node = start(new Cluster.Counter(), alone, others)) {
@@ -363,7 +363,7 @@ class BackupTest {
         survivor.open(1, founding);
         survivor.replay((group, kind, slotFrom, slotTo, body) -> {});
         for (int slot = 1; slot <= 2; slot++) {
-            Record vote = new Record.Accepted(slot, new Ballot(1, 1), Value.NO_OP); // came to nothing
+            Record vote = new Record.Accepted(slot, new Ballot(1, 1), Value.NO_OP); // This value was never chosen.
             survivor.append(
                     1, RecordCodec.kind(vote), slot, slot, 1, 1, RecordCodec.head(vote), RecordCodec.body(vote));
         }
@@ -411,7 +411,7 @@ class BackupTest {
     }
 
     @Test
-    void a_survivor_that_has_lost_chosen_slots_is_restored_only_if_that_is_accepted() throws Exception {
+    void a_survivor_that_has_lost_chosen_slots_is_restored_only_with_allow_incomplete() throws Exception {
         Membership alone = members(1);
         MemoryStorage survivor = new MemoryStorage();
         survivor.open(1, FoundingRecordCodec.encode(Founding.record(1, alone, Limits.defaults())));
@@ -446,7 +446,7 @@ class BackupTest {
     }
 
     @Test
-    void a_state_machine_with_a_store_of_its_own_begins_with_an_empty_one() throws Exception {
+    void a_durable_state_machine_must_start_with_an_empty_store_after_a_restore() throws Exception {
         Membership alone = members(1);
         Path file = place.resolve("backup");
         OwnStoreTest.Sum old = ownStore();
@@ -455,7 +455,7 @@ class BackupTest {
                 OutputStream out = Files.newOutputStream(file)) {
             node.propose(40L).join();
             operator.backUp(alone.members().get(0).address(), out);
-            for (int i = 0; i < 20; i++) { // its store gets beyond the backup
+            for (int i = 0; i < 20; i++) { // Advances the store past the backup.
                 node.propose(1L).join();
             }
         }
@@ -471,7 +471,7 @@ class BackupTest {
     }
 
     @Test
-    void what_cannot_be_restored_says_why() throws Exception {
+    void a_corrupt_backup_or_an_invalid_restore_is_rejected_with_the_reason() throws Exception {
         Path file = place.resolve("backup");
         try (Service<Long, Long> service = service();
                 Operator operator = Operator.start(NettyTransport.tcp());

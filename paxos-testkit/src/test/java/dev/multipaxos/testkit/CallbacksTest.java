@@ -31,14 +31,14 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What an application does where a node calls it holds up nothing but itself: it may wait, throw, and close the node. */
+/** Checks that an application callback can block, throw or close the node without stalling the protocol. */
 @Timeout(120)
-@SuppressWarnings("FutureReturnValueIgnored") // what matters is what the callbacks do
+@SuppressWarnings("FutureReturnValueIgnored") // The tests check only the effects of the callbacks.
 class CallbacksTest {
 
     private static final Duration SHORT = Duration.ofMillis(100);
 
-    /** Runs code in what is chained to an answer, on the thread that gives it. */
+    /** Runs code in the callback of a successful request, on the thread that completes the request. */
     private static <T> CompletableFuture<T> whenAnswered(PaxosNode<Long, Long> node, Callable<T> code) {
         CountDownLatch chained = new CountDownLatch(1);
         CompletableFuture<T> result =
@@ -47,7 +47,7 @@ class CallbacksTest {
         return result;
     }
 
-    /** Runs code in what is chained to a call that fails. */
+    /** Runs code in the callback of a failed request. */
     private static <T> CompletableFuture<T> whenFailed(Cluster cluster, Callable<T> code) {
         cluster.disk(1).hold();
         return whenTooLate(cluster.node(1), () -> {
@@ -57,8 +57,8 @@ class CallbacksTest {
     }
 
     /**
-     * The same for a node whose disk is held. What is chained to a call that has failed already runs on the caller's
-     * thread, so another call is made then.
+     * Runs code in the callback of a request that times out because the node's disk is blocked. If the request has
+     * already failed, the callback runs on the caller's thread, so the request is retried.
      */
     private static <T> CompletableFuture<T> whenTooLate(PaxosNode<Long, Long> node, Callable<T> code) {
         Thread caller = Thread.currentThread();
@@ -73,10 +73,10 @@ class CallbacksTest {
     }
 
     /**
-     * Runs code that waits for a command in what is chained to an answer. A command whose deadline passes before it
-     * leaves is never executed, so the code is run again then.
+     * Runs code that waits for a command in the callback of a successful request. A command that times out before it is
+     * sent is never executed, so the code is retried in that case.
      *
-     * @return why the command that has left failed
+     * @return the failure of the command that was sent
      */
     private static Throwable failureOnceItLeft(PaxosNode<Long, Long> node, Callable<Throwable> code) {
         AtomicReference<Throwable> failure = new AtomicReference<>();
@@ -105,7 +105,7 @@ class CallbacksTest {
     }
 
     @Test
-    void to_wait_on_the_thread_that_answers_fails_at_once_and_says_what_to_do_instead() {
+    void blocking_on_the_apply_thread_fails_immediately_and_suggests_an_alternative() {
         try (Cluster cluster = new Cluster(1).startAll()) {
             PaxosNode<Long, Long> node = cluster.node(1);
             List<Callable<Long>> waits = List.of(
@@ -130,10 +130,10 @@ class CallbacksTest {
     }
 
     @Test
-    void what_an_answer_s_callback_waits_for_by_other_means_ends_at_its_deadline_and_frees_the_node() {
+    void a_callback_that_blocks_indirectly_on_a_request_is_released_when_the_request_times_out() {
         try (Cluster cluster = new Cluster(1).startAll()) {
             PaxosNode<Long, Long> node = cluster.node(1);
-            node.propose(1L).join(); // it has a session: commands leave at once
+            node.propose(1L).join(); // Opens the session, so later commands are sent immediately.
             Callable<Throwable> byAllOf = () -> CompletableFuture.allOf(node.propose(1L, SHORT))
                     .handle((answer, failure) -> requireNonNull(failure.getCause()))
                     .join();
@@ -151,7 +151,7 @@ class CallbacksTest {
     }
 
     @Test
-    void a_node_whose_state_machine_is_held_up_by_a_callback_goes_on_to_lead() {
+    void a_leader_keeps_leading_while_a_callback_blocks_its_apply_thread() {
         try (Cluster cluster = SteadyLeader.start(new Cluster(3))) {
             int leader = cluster.awaitLeader();
             CountDownLatch go = new CountDownLatch(1);
@@ -167,7 +167,7 @@ class CallbacksTest {
     }
 
     @Test
-    void what_is_chained_to_failures_may_wait_for_answers_all_at_once() {
+    void many_failure_callbacks_can_block_on_new_requests_concurrently() {
         try (Cluster cluster = new Cluster(1).startAll()) {
             PaxosNode<Long, Long> node = cluster.node(1);
             cluster.disk(1).hold();
@@ -176,7 +176,7 @@ class CallbacksTest {
             for (int i = 0; i < 20; i++) {
                 second.add(whenTooLate(node, () -> {
                     all.countDown();
-                    await(all); // each is in its callback
+                    await(all); // Waits until all callbacks are running.
                     return node.propose(1L).join();
                 }));
             }
@@ -187,7 +187,7 @@ class CallbacksTest {
     }
 
     @Test
-    void a_listener_may_propose_and_wait_for_the_answer() {
+    void a_listener_may_propose_and_wait_for_the_result() {
         try (Cluster cluster = new Cluster(1)) {
             CompletableFuture<PaxosNode<Long, Long>> started = new CompletableFuture<>();
             CompletableFuture<Long> answer = new CompletableFuture<>();
@@ -203,7 +203,7 @@ class CallbacksTest {
     }
 
     @Test
-    void a_listener_that_throws_whatever_it_is_changes_nothing() {
+    void a_listener_that_throws_an_error_does_not_stop_the_node() {
         try (Cluster cluster = new Cluster(1)) {
             CountDownLatch told = new CountDownLatch(1);
             cluster.listener = new NodeListener() {
@@ -225,7 +225,7 @@ class CallbacksTest {
     }
 
     @Test
-    void an_answer_that_the_caller_cannot_decode_is_the_caller_s_trouble_only() {
+    void a_result_that_cannot_be_decoded_fails_only_the_caller() {
         Codec<Long> answers = Codec.of(answer -> Codec.int64().encode(answer).toArray(), bytes -> {
             throw new NoClassDefFoundError("of an answer");
         });
@@ -241,7 +241,7 @@ class CallbacksTest {
         }
     }
 
-    /** Where an application is called. */
+    /** The kinds of callback in which a node runs application code. */
     enum Place {
         QUERY,
         ANSWER,
@@ -275,7 +275,7 @@ class CallbacksTest {
 
     @ParameterizedTest
     @EnumSource(Place.class)
-    void a_node_can_be_closed_wherever_it_calls_the_application(Place place) {
+    void a_node_can_be_closed_from_any_callback(Place place) {
         try (Cluster cluster = new Cluster(1)) {
             CompletableFuture<Throwable> closed = new CompletableFuture<>();
             in(place, cluster, node -> {
@@ -289,7 +289,7 @@ class CallbacksTest {
             assertThat(closed.join()).isNull();
             PaxosNode<Long, Long> node = cluster.node(1);
             assertThatThrownBy(() -> node.propose(1L).join()).hasCauseInstanceOf(PaxosException.NodeStopped.class);
-            node.close(); // waits for what is left
+            node.close(); // Waits for the shutdown to finish.
             assertThat(node.status().role()).isEqualTo(NodeStatus.Role.STOPPED);
             assertThat(Thread.getAllStackTraces().keySet())
                     .extracting(Thread::getName)
@@ -299,7 +299,7 @@ class CallbacksTest {
 
     @ParameterizedTest
     @EnumSource(Place.class)
-    void close_frees_whoever_waits_for_a_call_in_a_callback(Place place) {
+    void close_releases_a_callback_that_waits_for_a_request(Place place) {
         try (Cluster cluster = new Cluster(1)) {
             CountDownLatch waits = new CountDownLatch(1);
             CompletableFuture<Throwable> freed = new CompletableFuture<>();
@@ -317,7 +317,7 @@ class CallbacksTest {
         }
     }
 
-    /** Writes its snapshots as it is told. */
+    /** A state machine that runs the given code when it writes a snapshot. */
     private static final class Writing implements StateMachine<Long, Long> {
         private final Callable<Long> writing;
 
@@ -347,7 +347,7 @@ class CallbacksTest {
                 .start();
     }
 
-    /** Closes its node wherever it is told to. */
+    /** A state machine that closes its node from the given method. */
     private static final class Closing implements StateMachine<Long, Long> {
         private final String where;
         private final CompletableFuture<PaxosNode<Long, Long>> node = new CompletableFuture<>();
@@ -388,12 +388,12 @@ class CallbacksTest {
         machine.node.complete(node);
         node.propose(1L).thenCompose(answer -> node.snapshot());
         await(machine.returned);
-        node.close(); // waits for the rest
+        node.close(); // Waits for the shutdown to finish.
         start(new Closing("nowhere"), directory).close();
     }
 
     @Test
-    void a_snapshot_that_waits_for_a_snapshot_fails_and_says_why(@TempDir Path directory) {
+    void a_snapshot_that_waits_for_another_snapshot_fails_with_the_reason(@TempDir Path directory) {
         CompletableFuture<PaxosNode<Long, Long>> started = new CompletableFuture<>();
         Writing machine = new Writing(() -> started.join().snapshot().join());
         try (PaxosNode<Long, Long> node = start(machine, directory)) {
@@ -408,7 +408,7 @@ class CallbacksTest {
     }
 
     @Test
-    void a_snapshot_that_is_never_written_does_not_hold_up_close_but_the_storage_stays_locked(@TempDir Path directory) {
+    void a_hung_snapshot_does_not_block_close_but_keeps_the_storage_locked(@TempDir Path directory) {
         CountDownLatch writes = new CountDownLatch(1);
         CountDownLatch go = new CountDownLatch(1);
         PaxosNode<Long, Long> node = start(
@@ -437,7 +437,7 @@ class CallbacksTest {
     }
 
     @Test
-    void the_state_machine_s_class_loader_is_the_context_of_all_that_is_the_application_s() throws Exception {
+    void all_callbacks_use_the_class_loader_of_the_state_machine_as_context_class_loader() throws Exception {
         List<ClassLoader> seen = new ArrayList<>();
         CountDownLatch told = new CountDownLatch(1);
         try (Cluster cluster = new Cluster(1)) {
@@ -449,7 +449,7 @@ class CallbacksTest {
                 }
             };
             Thread starter = new Thread(() -> cluster.start(1));
-            starter.setContextClassLoader(ClassLoader.getPlatformClassLoader()); // as on the common pool
+            starter.setContextClassLoader(ClassLoader.getPlatformClassLoader()); // Mimics the common pool.
             starter.start();
             starter.join();
             await(told);

@@ -14,7 +14,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
 
-/** One that proposes one command after the other, a few at a time, and knows what it was told of each. */
+/** Proposes consecutive commands, a few at a time, and records the outcome of each. */
 final class Caller {
 
     private static final int OPEN_MAX = 8;
@@ -26,11 +26,11 @@ final class Caller {
     private long next;
 
     /**
-     * Begins.
+     * Creates a caller.
      *
-     * @param first its first command; the next ones follow it
-     * @param random decides on deadlines, and which call it waits for
-     * @param propose proposes; the answer is how often the command was executed
+     * @param first the first command; later commands count up from it
+     * @param random chooses the timeouts and the request to wait for
+     * @param propose proposes a command and returns how many times it was executed
      */
     Caller(long first, SplittableRandom random, BiFunction<Long, Duration, CompletableFuture<Long>> propose) {
         this.next = first;
@@ -48,7 +48,7 @@ final class Caller {
         }
     }
 
-    /** Waits until all calls have ended. */
+    /** Waits until all requests have completed. */
     void endAll() throws Exception {
         for (CompletableFuture<Long> call : open) {
             end(call);
@@ -56,7 +56,7 @@ final class Caller {
         open.clear();
     }
 
-    /** Every call ends: far behind its deadline is behind it even on a busy machine. */
+    /** Checks that a request completes. The wait is far longer than its timeout, to allow for a busy machine. */
     private static void end(CompletableFuture<Long> call) throws Exception {
         try {
             call.get(60, TimeUnit.SECONDS);
@@ -65,23 +65,23 @@ final class Caller {
         }
     }
 
-    /** Each command was executed once, or the caller was told what may be. */
+    /** Checks that each successful command was executed once, and that each failure matches the execution count. */
     void judge(Map<Long, Long> executed) {
         calls.forEach((command, call) -> judge(command, call, executed.getOrDefault(command, 0L)));
     }
 
     private static void judge(long command, CompletableFuture<Long> call, long executed) {
         if (!call.isCompletedExceptionally()) {
-            assertThat(call.join()).as("answer to %d", command).isEqualTo(1);
+            assertThat(call.join()).as("result of command %d", command).isEqualTo(1);
             assertThat(executed)
-                    .as("executions of %d, which was answered", command)
+                    .as("executions of successful command %d", command)
                     .isEqualTo(1);
             return;
         }
         PaxosException why =
                 (PaxosException) call.handle((answer, thrown) -> thrown).join();
         assertThat(executed)
-                .as("executions of %d, whose caller was told: %s", command, why)
+                .as("executions of command %d, which failed with: %s", command, why)
                 .isBetween(0L, why.mayHaveBeenApplied() ? 1L : 0L);
     }
 }

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** A member asks the others whether one more of them can be stopped. */
+/** Tests how a member polls its peers to check whether another member can be stopped safely. */
 @Timeout(120)
 class CheckStopSafetyTest extends SummingNodes {
 

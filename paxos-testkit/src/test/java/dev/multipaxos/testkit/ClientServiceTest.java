@@ -99,7 +99,7 @@ class ClientServiceTest {
             say(new Submit(1, Commands.encode(List.of(commands))));
         }
 
-        /** Submits what no session has, until it is refused because a disk is full. */
+        /** Submits a command for an unknown session until the command is rejected because a disk is full. */
         NotLeader refusalForWantOfRoom() throws InterruptedException {
             while (true) {
                 submit(add(1, 1, 1));
@@ -144,7 +144,7 @@ class ClientServiceTest {
     }
 
     @Test
-    void a_session_is_the_clients_own_whatever_number_it_opened_it_with() throws Exception {
+    void a_client_session_opened_with_nonce_zero_is_separate_from_the_session_of_the_node() throws Exception {
         try (Cluster cluster = new Cluster(1).startAll()) {
             Client client = new Client(cluster, cluster.awaitLeader());
             client.submit(new Command(Command.Kind.OPEN, 0, 0, 0, Bytes.EMPTY));
@@ -160,7 +160,7 @@ class ClientServiceTest {
     }
 
     @Test
-    void who_waits_for_another_answer_takes_no_room_from_commands() throws Exception {
+    void pending_watch_queries_do_not_count_against_the_request_limit_of_commands() throws Exception {
         try (Cluster cluster = new Cluster(1)) {
             cluster.limits = cluster.limits.withPendingCalls(4);
             cluster.startAll();
@@ -175,18 +175,19 @@ class ClientServiceTest {
         }
     }
 
-    /** What has not changed and what nobody can confirm must not look the same. */
+    /** A client must be able to distinguish an unchanged result from a result that cannot be confirmed. */
     @Test
-    void a_member_that_is_cut_off_tells_who_waits_that_it_cannot_answer() throws Exception {
+    void a_partitioned_member_rejects_a_pending_watch_query() throws Exception {
         try (Cluster cluster = new Cluster(3)) {
-            cluster.timing = cluster.timing.withCallDeadline(Duration.ofMillis(500)); // for so long the query waits
+            // The query waits for this timeout.
+            cluster.timing = cluster.timing.withCallDeadline(Duration.ofMillis(500));
             cluster.startAll().awaitLeader();
             Client client = new Client(cluster, 3);
             cluster.network.cut(3, 1);
             cluster.network.cut(3, 2);
             client.say(watching(7, 0));
             NotLeader refusal = client.hear(NotLeader.class);
-            while (refusal.id() != 7) { // first it may tell that it knows no leader any more
+            while (refusal.id() != 7) { // The member may first report that it has lost its leader.
                 refusal = client.hear(NotLeader.class);
             }
             assertThat(refusal.leader()).isZero();
@@ -197,7 +198,7 @@ class ClientServiceTest {
         QueryResult result = client.hear(QueryResult.class);
         assertThat(result.id()).isEqualTo(query);
         assertThat(result.status()).isEqualTo(Status.OK);
-        assertThat(result.slot()).as("the slot behind which it was answered").isPositive();
+        assertThat(result.slot()).as("the slot after which the query ran").isPositive();
         return result.payload();
     }
 
@@ -219,7 +220,7 @@ class ClientServiceTest {
     }
 
     @Test
-    void a_follower_names_the_leader_and_the_members() throws Exception {
+    void a_follower_redirects_a_client_with_the_leader_and_the_member_addresses() throws Exception {
         try (Cluster cluster = SteadyLeader.start(new Cluster(3))) {
             int leader = cluster.awaitLeader();
             Client client = new Client(cluster, cluster.follower(leader));
@@ -230,11 +231,11 @@ class ClientServiceTest {
     }
 
     @Test
-    void a_client_is_told_when_its_member_leads_no_more() throws Exception {
+    void a_client_is_notified_when_its_member_loses_leadership() throws Exception {
         try (Cluster cluster = new Cluster(3).startAll()) {
             int leader;
             Client client;
-            do { // who led a moment ago may refuse
+            do { // The member may have just lost leadership and reject the command.
                 leader = cluster.awaitLeader();
                 client = new Client(cluster, leader);
                 client.submit(new Command(Command.Kind.OPEN, -77, 0, 0, Bytes.EMPTY));
@@ -249,7 +250,7 @@ class ClientServiceTest {
     }
 
     @Test
-    void where_nobody_has_room_a_client_is_told_whose_disk_is_full() throws Exception {
+    void when_all_disks_are_full_the_rejection_names_the_member_with_the_full_disk() throws Exception {
         try (Cluster cluster = new Cluster(3).startAll()) {
             cluster.awaitLeader();
             for (int id = 1; id <= 3; id++) {
@@ -262,7 +263,7 @@ class ClientServiceTest {
     }
 
     @Test
-    void a_full_follower_sends_a_client_to_the_leader() throws Exception {
+    void a_follower_with_a_full_disk_redirects_a_client_to_the_leader() throws Exception {
         try (Cluster cluster = SteadyLeader.start(new Cluster(3))) {
             int leader = cluster.awaitLeader();
             int follower = cluster.follower(leader);
@@ -277,14 +278,15 @@ class ClientServiceTest {
     }
 
     @Test
-    void a_node_alone_leaves_no_client_waiting_while_its_disk_is_full() throws Exception {
+    void a_single_node_responds_to_all_pending_requests_when_its_disk_fills() throws Exception {
         try (Cluster cluster = new Cluster(1).startAll()) {
             Client client = new Client(cluster, cluster.awaitLeader());
             long session = client.open();
             MemoryStorage disk = cluster.disk(1);
             disk.hold();
             Set<Long> unanswered = new HashSet<>();
-            // Until the pipeline is full, and some wait behind it. Without pauses they could overflow the mailbox.
+            // Submits until the pipeline is full and commands queue up. Without pauses, they could overflow the
+            // mailbox.
             Cluster.await(() -> {
                 long next = unanswered.size() + 1L;
                 unanswered.add(next);
@@ -307,7 +309,7 @@ class ClientServiceTest {
 
             disk.pretend(DiskSpace.PLENTY);
             ClientMessage answer;
-            do { // the loop may not have heard yet
+            do { // The event loop may not have seen the free space yet.
                 client.submit(add(session, 999, 1));
                 answer = client.hear(ClientMessage.class);
             } while (answer instanceof NotLeader);
@@ -316,7 +318,7 @@ class ClientServiceTest {
     }
 
     @Test
-    void a_command_that_is_too_large_and_one_too_many_are_refused() throws Exception {
+    void oversized_commands_and_commands_over_the_pending_limit_are_rejected() throws Exception {
         try (Cluster cluster = new Cluster(1)) {
             cluster.limits = Limits.defaults().withPendingCalls(10);
             cluster.start(1);
@@ -338,7 +340,7 @@ class ClientServiceTest {
     }
 
     @Test
-    void a_command_that_cannot_be_decoded_is_refused_and_stops_nobody() throws Exception {
+    void a_command_that_cannot_be_decoded_is_rejected_and_stops_no_member() throws Exception {
         try (Cluster cluster = SteadyLeader.start(new Cluster(3))) {
             Client client = new Client(cluster, cluster.awaitLeader());
             long session = client.open();
@@ -355,7 +357,7 @@ class ClientServiceTest {
     }
 
     @Test
-    void refusals_that_are_too_many_for_a_frame_come_in_several() throws Exception {
+    void rejections_that_exceed_one_frame_are_split_across_several_frames() throws Exception {
         try (Cluster cluster = new Cluster(1)) {
             cluster.limits = Limits.defaults().withFrameBytes(1 << 21).withPendingCalls(100_000);
             cluster.start(1);
@@ -371,7 +373,7 @@ class ClientServiceTest {
         }
     }
 
-    /** Answers with as many bytes as are asked for. */
+    /** Returns a result of the requested size in bytes. */
     private static final class Filler implements StateMachine<Long, Bytes> {
         @Override
         public Bytes apply(Context at, Long size) {
@@ -398,7 +400,7 @@ class ClientServiceTest {
     }
 
     @Test
-    void an_answer_that_does_not_fit_into_a_frame_is_the_clients_trouble_not_the_members() throws Exception {
+    void a_result_larger_than_a_frame_fails_the_request_and_does_not_stop_the_member() throws Exception {
         LocalTransport transport = (LocalTransport) new LocalNetwork(1).transport(1);
         try (PaxosNode<Long, Bytes> node = PaxosNode.builder(new Filler(), NUMBER, Codec.bytes())
                 .member(1, Membership.of("1=local:1"))
@@ -419,7 +421,7 @@ class ClientServiceTest {
         }
     }
 
-    /** Asks whoever leads. */
+    /** Sends a membership change to the current leader, and retries until a leader responds. */
     private static WishProgress ask(Cluster cluster, Wish wish) throws InterruptedException {
         while (true) {
             Client client = new Client(cluster, cluster.awaitLeader());
@@ -430,9 +432,9 @@ class ClientServiceTest {
         }
     }
 
-    /** The answer may have been lost. */
+    /** A client retries when the response is lost. */
     @Test
-    void a_change_that_took_effect_is_not_refused_when_it_is_asked_for_again() throws Exception {
+    void retrying_a_completed_membership_change_succeeds() throws Exception {
         try (Cluster cluster = SteadyLeader.start(new Cluster(3))) {
             int dead = cluster.follower(cluster.awaitLeader());
             cluster.crash(dead);

@@ -20,12 +20,12 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** A whole node whose clocks are the test's: what becomes of the log's time when a clock is wrong, or has stood still. */
+/** Runs a complete node on fake clocks, and checks the log time after a clock was wrong or paused. */
 class ClocksTest {
 
     private static final long DAY = Duration.ofDays(1).toMillis();
 
-    /** Answers every command with the time of the log. */
+    /** Returns the log time for every command. */
     private static final class Clock implements StateMachine<Long, Long> {
         @Override
         public Long apply(Context at, Long command) {
@@ -105,7 +105,7 @@ class ClocksTest {
         }
     }
 
-    /** Time passes, tick by tick; the disk and the state machine are done with what they have at every one. */
+    /** Advances the clocks tick by tick. The disk and the state machine finish all pending work in each tick. */
     private void run(long millis) {
         for (long left = millis; left > 0; left -= 10) {
             wall += 10;
@@ -133,7 +133,7 @@ class ClocksTest {
     }
 
     @Test
-    void a_clock_that_was_a_hundred_days_ahead_at_one_start_does_not_stop_the_time_of_the_log() {
+    void log_time_keeps_advancing_after_one_start_with_a_clock_100_days_ahead() {
         run(1_000);
         wall += 100 * DAY;
         restart();
@@ -148,17 +148,17 @@ class ClocksTest {
     }
 
     @Test
-    void a_node_that_slept_for_a_night_is_right_again_in_minutes_though_nobody_proposes_anything() {
+    void log_time_catches_up_within_minutes_after_an_idle_node_was_suspended_for_hours() {
         long before = logTime();
         wall += DAY / 3;
         run(1_000);
-        assertThat(logTime() - before).as("not all at once").isLessThan(DAY / 24);
+        assertThat(logTime() - before).as("log time catches up gradually").isLessThan(DAY / 24);
         run(Duration.ofMinutes(10).toMillis());
         assertThat(logTime()).isBetween(wall - 100, wall);
     }
 
     @Test
-    void a_cluster_that_was_switched_off_for_long_has_the_right_time_at_once() {
+    void log_time_is_correct_immediately_after_a_long_shutdown() {
         logTime();
         wall += 100 * DAY;
         restart();

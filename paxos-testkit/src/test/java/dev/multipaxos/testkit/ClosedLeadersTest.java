@@ -17,7 +17,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestReporter;
 import org.junit.jupiter.api.Timeout;
 
-/** Leaders that go in peace: nobody has to miss them. An election that somebody has to begin takes 20 s here, and fails the test. */
+/**
+ * Checks that a leader that shuts down gracefully transfers leadership, so that no follower waits for a timeout. The
+ * election timeout is 20 s here, and waiting for it fails the test.
+ */
 @Timeout(120)
 class ClosedLeadersTest {
     private static final Duration ELECTION = Duration.ofSeconds(20);
@@ -27,7 +30,7 @@ class ClosedLeadersTest {
     }
 
     @Test
-    void a_certain_member_leads_whoever_is_asked() {
+    void leadership_is_transferred_to_the_target_regardless_of_the_member_that_gets_the_request() {
         ConcurrentLinkedQueue<Integer> told = new ConcurrentLinkedQueue<>();
         try (Cluster cluster = new Cluster(3)) {
             cluster.listener = new NodeListener() {
@@ -44,10 +47,10 @@ class ClosedLeadersTest {
             cluster.node(first).propose(1L).join();
             assertThat(cluster.node(first).transferLeadership(second).join()).isEqualTo(second);
             assertThat(cluster.node(first).transferLeadership(third).join())
-                    .as("asked of a follower")
+                    .as("requested at a follower")
                     .isEqualTo(third);
             assertThat(cluster.node(third).transferLeadership(third).join())
-                    .as("it leads already")
+                    .as("the target is already the leader")
                     .isEqualTo(third);
             assertThat(cluster.node(third).transferLeadership().join()).isNotEqualTo(third);
             assertThat(cluster.node(first).propose(1L).join()).isEqualTo(2);
@@ -56,7 +59,7 @@ class ClosedLeadersTest {
     }
 
     @Test
-    void who_cannot_lead_is_refused_with_the_reason() {
+    void a_transfer_to_a_node_that_cannot_lead_is_rejected_with_the_reason() {
         try (Cluster cluster = cluster()) {
             int leader = cluster.awaitLeader();
             for (int asked : new int[] {leader, cluster.follower(leader)}) {
@@ -79,10 +82,10 @@ class ClosedLeadersTest {
     }
 
     @Test
-    void a_rolling_restart_under_load_fails_no_call(TestReporter reporter) throws InterruptedException {
+    void a_rolling_restart_under_load_fails_no_request(TestReporter reporter) throws InterruptedException {
         try (Cluster cluster = cluster()) {
             cluster.timing = cluster.timing.withElection(ELECTION);
-            for (int id = 1; id <= 3; id++) { // each leads when it is closed
+            for (int id = 1; id <= 3; id++) { // Each node is the leader when it is closed.
                 PaxosNode<Long, Long> node = cluster.node(id);
                 node.transferLeadership(id).join();
                 Load load = new Load(cluster, cluster.follower(id));
@@ -92,8 +95,7 @@ class ClosedLeadersTest {
                 node.close();
                 load.awaitSome();
                 long micros = load.end();
-                reporter.publishEntry(
-                        "longest time without an answer while node " + id + " was closed", micros + " µs");
+                reporter.publishEntry("longest gap between responses while node " + id + " was closed", micros + " µs");
                 cluster.start(id);
                 Cluster.awaitFounded(cluster.node(id));
                 cluster.awaitLeader();
@@ -101,13 +103,13 @@ class ClosedLeadersTest {
         }
     }
 
-    /** Calls at a member that stays, sixteen at a time. */
+    /** Sends requests, sixteen at a time, to a member that keeps running. */
     private static final class Load extends Thread {
         private final Cluster cluster;
         private final int at;
         private volatile boolean over;
         private final AtomicLong answered = new AtomicLong();
-        private volatile long longestNanos; // between two answers, since it was set to 0
+        private volatile long longestNanos; // The longest gap between responses since the last reset.
 
         Load(Cluster cluster, int at) {
             this.cluster = cluster;
@@ -134,10 +136,10 @@ class ClosedLeadersTest {
         void awaitSome() {
             long enough = answered.get() + 100;
             Cluster.await(() -> answered.get() > enough || !isAlive());
-            assertThat(isAlive()).as("no call has failed").isTrue();
+            assertThat(isAlive()).as("no request has failed").isTrue();
         }
 
-        /** {@return the longest time without an answer, in microseconds} */
+        /** {@return the longest gap between responses, in microseconds} */
         long end() throws InterruptedException {
             over = true;
             join();

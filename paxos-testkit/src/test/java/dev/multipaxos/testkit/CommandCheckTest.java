@@ -21,7 +21,7 @@ import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** What a member's codec does with commands that others sent is nobody else's trouble. */
+/** Checks that a codec that blocks or fails on a remote command affects only that command. */
 @Timeout(120)
 class CommandCheckTest {
 
@@ -55,7 +55,7 @@ class CommandCheckTest {
     }
 
     @Test
-    void while_a_codec_waits_the_protocol_and_the_members_own_calls_go_on() throws IOException {
+    void a_codec_that_blocks_on_a_client_command_stalls_neither_the_protocol_nor_local_requests() throws IOException {
         CountDownLatch released = new CountDownLatch(1);
         Codec<String> waits = decoding(Codec.utf8(), text -> {
             if (text.equals("wait") && released.getCount() > 0) {
@@ -81,9 +81,10 @@ class CommandCheckTest {
     }
 
     @Test
-    void an_interrupt_flag_that_a_codec_leaves_set_harms_nobody() throws IOException {
+    void an_interrupt_flag_set_by_a_codec_fails_no_request() throws IOException {
         Codec<String> interrupts = decoding(Codec.utf8(), text -> {
-            if (text.equals("interrupt") && Thread.currentThread().getName().matches("paxos-\\d.*")) { // a member's
+            // Only on a member's thread.
+            if (text.equals("interrupt") && Thread.currentThread().getName().matches("paxos-\\d.*")) {
                 Thread.currentThread().interrupt();
             }
             return text;
@@ -98,7 +99,7 @@ class CommandCheckTest {
         }
     }
 
-    /** Only members of a newer version of the application know the command "new". */
+    /** Returns a codec that decodes the command "new" only on members with the newer application version. */
     private static Codec<String> versioned(BooleanSupplier newer) {
         return decoding(Codec.utf8(), text -> {
             if (text.equals("new") && !newer.getAsBoolean()) {
@@ -109,7 +110,7 @@ class CommandCheckTest {
     }
 
     @Test
-    void a_command_that_the_leader_does_not_know_is_refused_whoever_sent_it_and_stops_nobody() throws IOException {
+    void a_command_that_the_leader_cannot_decode_is_rejected_for_any_sender_and_stops_no_member() throws IOException {
         AtomicInteger upgraded = new AtomicInteger();
         try (Service<String, String> service = Service.steady(
                 Echo::new, id -> id == 0 ? Codec.utf8() : versioned(() -> id == upgraded.get()), Codec.utf8())) {
@@ -130,7 +131,7 @@ class CommandCheckTest {
                     .hasMessageContainingAll("3 bytes cannot be decoded at node", "never heard of it");
             int other = follower % 3 + 1;
             assertThat(service.node(other).propose("new"))
-                    .as("its own codec does not know it")
+                    .as("the local codec cannot decode the command")
                     .failsWithin(Duration.ZERO)
                     .withThrowableOfType(ExecutionException.class)
                     .havingCause()

@@ -13,12 +13,12 @@ import org.junit.jupiter.api.Test;
 /** The example of {@code docs/guide/linearizability.md}. */
 class CounterHistoryTest {
 
-    /** Adds, and answers the sum; to add 0 is to read. */
+    /** Adds a number and returns the sum. Adding 0 is a read. */
     private static final Specification<Long, Long, Long> COUNTER =
             Specification.of(0L, (sum, delta) -> new Step<>(sum + delta, sum + delta));
 
     @Test
-    void a_replicated_counter_is_linearizable_while_its_leader_dies() {
+    void a_replicated_counter_is_linearizable_across_a_leader_crash() {
         Recorder<Long, Long> recorder = new Recorder<>();
         try (Cluster cluster = new Cluster(3).startAll()) {
             int leader = cluster.awaitLeader();
@@ -33,7 +33,7 @@ class CounterHistoryTest {
                                     .read(Consistency.LINEARIZABLE, counter -> counter.sum)));
                 });
                 if (round == 10) {
-                    cluster.crash(leader); // what it was asked for has an unknown outcome
+                    cluster.crash(leader); // Its pending requests have an unknown outcome.
                 }
                 calls.forEach(call -> call.exceptionally(failure -> -1L).join());
             }

@@ -16,7 +16,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Whole nodes whose disks are nearly full, and are freed. */
+/** Tests complete nodes whose disks fill up and are freed again. */
 @Timeout(120)
 class DiskFullTest {
 
@@ -38,7 +38,7 @@ class DiskFullTest {
 
     private static void isRefused(PaxosNode<Long, Long> node) {
         Cluster.await(
-                () -> { // the loop may not have heard yet what the status tells
+                () -> { // The event loop may not yet have seen the disk level that the status shows.
                     try {
                         node.propose(1_000L, Duration.ofMillis(1)).join();
                         return false;
@@ -63,7 +63,7 @@ class DiskFullTest {
     }
 
     @Test
-    void a_leader_whose_disk_is_full_lets_another_lead_and_writes_go_on() {
+    void a_leader_with_a_full_disk_transfers_leadership_and_writes_continue() {
         try (Cluster cluster = new Cluster(3).startAll()) {
             int old = cluster.awaitLeader();
             cluster.node(old).propose(1L).join();
@@ -79,7 +79,7 @@ class DiskFullTest {
             assertThat(read(cluster, next)).isEqualTo(3);
             isRefused(cluster.node(old));
             assertThat(cluster.disk(old).durablePosition() - stored)
-                    .as("promises and marks are small, values are not taken")
+                    .as("the node stores promises and watermarks, which are small, but no values")
                     .isLessThan(1_000);
 
             free(cluster, old);
@@ -89,7 +89,7 @@ class DiskFullTest {
     }
 
     @Test
-    void a_node_whose_disk_has_little_room_takes_a_snapshot_and_keeps_no_tail() {
+    void a_node_that_is_low_on_disk_space_takes_a_snapshot_and_trims_the_log_up_to_it() {
         try (Cluster cluster = new Cluster(3).startAll()) {
             int id = cluster.awaitLeader();
             for (int i = 0; i < 20; i++) {
@@ -97,7 +97,7 @@ class DiskFullTest {
             }
             long executed = cluster.node(id).status().log().executedSlot();
             assertThat(cluster.node(id).status().snapshot().slot())
-                    .as("nothing has grown so far")
+                    .as("the log is still too short for a snapshot")
                     .isZero();
             set(cluster, id, LOW);
             Cluster.await(() -> cluster.node(id).status().snapshot().slot() >= executed);
@@ -117,7 +117,7 @@ class DiskFullTest {
     }
 
     @Test
-    void a_follower_whose_disk_is_full_takes_no_values_and_catches_up_when_there_is_room() {
+    void a_follower_with_a_full_disk_accepts_no_values_and_catches_up_when_space_is_freed() {
         try (Cluster cluster = SteadyLeader.start(new Cluster(3))) {
             int leader = cluster.awaitLeader();
             int follower = cluster.follower(leader);
@@ -149,7 +149,7 @@ class DiskFullTest {
     }
 
     @Test
-    void when_all_disks_are_full_commands_are_refused_until_there_is_room_and_nothing_is_lost() {
+    void when_all_disks_are_full_commands_are_rejected_until_space_is_freed_and_no_data_is_lost() {
         try (Cluster cluster = new Cluster(3).startAll()) {
             for (int i = 0; i < 30; i++) {
                 cluster.node(1 + i % 3).propose(1L).join();
@@ -160,7 +160,7 @@ class DiskFullTest {
             for (int id = 1; id <= 3; id++) {
                 isRefused(cluster.node(id));
                 int node = id;
-                Cluster.await(() -> !cluster.node(node).status().isLeader()); // it may try to hand over first
+                Cluster.await(() -> !cluster.node(node).status().isLeader()); // A leader may first try a transfer.
                 assertThat(cluster.node(id)
                                 .read(Consistency.LOCAL, () -> cluster.counter(node).sum)
                                 .join())
@@ -177,7 +177,7 @@ class DiskFullTest {
     }
 
     @Test
-    void a_node_alone_refuses_commands_and_serves_reads_while_its_disk_is_full() {
+    void a_single_node_rejects_commands_and_serves_reads_while_its_disk_is_full() {
         try (Cluster cluster = new Cluster(1).startAll()) {
             cluster.node(1).propose(4L).join();
             fill(cluster, 1);
@@ -199,7 +199,7 @@ class DiskFullTest {
     }
 
     @Test
-    void listeners_hear_of_each_level_once() {
+    void listeners_are_notified_once_of_each_disk_space_level() {
         List<DiskSpace> heard = new CopyOnWriteArrayList<>();
         try (Cluster cluster = new Cluster(1)) {
             cluster.listener = new NodeListener() {
@@ -212,10 +212,10 @@ class DiskFullTest {
             for (DiskSpace next : List.of(LOW, FULL, new DiskSpace(Level.FULL, 900), DiskSpace.PLENTY)) {
                 set(cluster, 1, next);
                 cluster.node(1)
-                        .read(Consistency.LINEARIZABLE, () -> 0) // so that the loop has turned since
+                        .read(Consistency.LINEARIZABLE, () -> 0) // Forces a turn of the event loop.
                         .join();
             }
-        } // which waits for the listener's thread
+        } // Closing the cluster waits for the listener thread.
         assertThat(heard).containsExactly(LOW, FULL, DiskSpace.PLENTY);
     }
 }

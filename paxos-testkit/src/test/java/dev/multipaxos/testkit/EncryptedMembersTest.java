@@ -15,11 +15,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Each member decides for itself whether its disk is encrypted, and with which key. */
+/** Checks that encryption at rest and its key are configured for each member independently. */
 @Timeout(120)
 class EncryptedMembersTest extends SummingNodes {
 
-    @SuppressWarnings("NullAway.Init") // by JUnit
+    @SuppressWarnings("NullAway.Init") // JUnit sets this field.
     @TempDir
     Path places;
 
@@ -41,7 +41,7 @@ class EncryptedMembersTest extends SummingNodes {
     }
 
     @Test
-    void a_member_that_was_away_gets_the_snapshot_of_one_that_has_another_key() throws Exception {
+    void a_lagging_member_receives_a_snapshot_from_a_member_with_a_different_key() throws Exception {
         start(1, 3, SMALL, encrypted(1));
         start(2, 3, SMALL, encrypted(2));
         start(3, 3, SMALL, plain(3));
@@ -51,18 +51,18 @@ class EncryptedMembersTest extends SummingNodes {
         add(1, 150);
         await(() -> nodes[1].status().snapshot().slot() > 100);
         nodes[3].close();
-        nodes[1].close(); // and has forgotten what is not in its journal
+        nodes[1].close(); // Drops the slots that node 1 holds only in memory.
         start(1, 3, SMALL, encrypted(1));
         start(2, 3, SMALL, encrypted(2));
         add(2, 1);
         await(() -> sums[1].sum == 152 && sums[2].sum == 152);
-        assertThat(sums[2].applied).as("the rest was in a snapshot").isLessThan(100);
-        start(3, 3, SMALL, encrypted(3)); // from now on
+        assertThat(sums[2].applied).as("the other commands came in a snapshot").isLessThan(100);
+        start(3, 3, SMALL, encrypted(3)); // Enables encryption on existing data.
         await(() -> sums[3].sum == 152);
     }
 
     @Test
-    void a_start_without_the_key_says_what_to_do() throws Exception {
+    void a_start_without_the_key_fails_and_names_the_key() throws Exception {
         start(1, 1, SMALL, encrypted(1));
         add(1, 1);
         nodes[1].close();

@@ -18,12 +18,12 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** How nodes end, and what a start that fails leaves behind. */
+/** Tests how nodes stop, and that a failed start releases its resources. */
 @Timeout(120)
 class EndsOfNodesTest {
 
     @Test
-    void a_node_that_fails_over_its_mail_fails_the_calls_that_waited_behind_it() throws Exception {
+    void a_node_that_fails_while_handling_an_event_fails_the_requests_queued_after_it() throws Exception {
         CountDownLatch held = new CountDownLatch(1);
         CountDownLatch go = new CountDownLatch(1);
         Trap trap = new Trap(new LocalNetwork(1).transport(1));
@@ -55,7 +55,7 @@ class EndsOfNodesTest {
     }
 
     @Test
-    void a_state_machine_that_throws_stops_the_node_naming_slot_and_command() {
+    void a_state_machine_that_throws_stops_the_node_with_the_slot_and_the_cause() {
         try (Cluster cluster = new Cluster(1).startAll()) {
             PaxosNode<Long, Long> node = cluster.node(1);
             assertThatThrownBy(() -> node.propose(-1L).join())
@@ -66,7 +66,7 @@ class EndsOfNodesTest {
     }
 
     @Test
-    void close_leaves_no_thread_and_fails_what_is_open() {
+    void close_stops_all_threads_and_fails_pending_requests() {
         Cluster cluster = new Cluster(3);
         PaxosNode<Long, Long> alone = cluster.start(2);
         CompletableFuture<Long> open = alone.propose(1L);
@@ -108,7 +108,7 @@ class EndsOfNodesTest {
         }
     }
 
-    /** A transport of another maker, with faults. */
+    /** A third-party transport that throws from either {@code connect} or {@code close}. */
     private static final class Faulty extends PassingTransport {
         private final boolean dials;
 
@@ -149,7 +149,7 @@ class EndsOfNodesTest {
     }
 
     @Test
-    void a_start_that_fails_at_its_last_step_leaves_nothing_behind() {
+    void a_start_that_fails_at_its_last_step_releases_its_threads_and_storage() {
         MemoryStorage disk = new MemoryStorage();
         assertThatThrownBy(() -> start(new Faulty(false), disk))
                 .isInstanceOf(PaxosException.StartFailed.class)
@@ -159,7 +159,7 @@ class EndsOfNodesTest {
     }
 
     @Test
-    void a_transport_that_cannot_be_closed_does_not_keep_the_node_from_ending() {
+    void a_transport_that_throws_on_close_does_not_prevent_shutdown() {
         PaxosNode<Long, Long> node = start(new Faulty(true), new MemoryStorage());
         node.close();
         assertThatNothingOfNodeOneRuns();

@@ -22,12 +22,15 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Wherever a node or a client calls an application, {@code System.exit} ends the process, though shutdown hooks close both. */
+/**
+ * Checks that {@code System.exit} ends the process from any callback of a node or a client, even though shutdown hooks
+ * close both.
+ */
 @Timeout(120)
-@SuppressWarnings("FutureReturnValueIgnored") // what matters is what the callbacks do
+@SuppressWarnings("FutureReturnValueIgnored") // The test checks only the effects of the callbacks.
 class ExitTest {
 
-    /** Where it is called. */
+    /** The callback that calls {@code System.exit}. */
     enum Place {
         APPLY,
         QUERY,
@@ -44,7 +47,7 @@ class ExitTest {
 
     @ParameterizedTest
     @EnumSource(Place.class)
-    void the_process_ends_and_everything_is_closed(Place place) throws Exception {
+    void exit_from_a_callback_ends_the_process_and_closes_the_node_and_the_client(Place place) throws Exception {
         Process process = new ProcessBuilder(
                         Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                         "-XX:TieredStopAtLevel=1",

@@ -16,16 +16,16 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** The client that users run, silent for longer than its session lasts, and then not. */
+/** Tests real clients that stay idle for longer than the session timeout and then send commands again. */
 @Timeout(3_000)
 class ExpiredSessionsTest {
 
     private static final int SEEDS = Integer.getInteger("network.seeds", 1);
     private static final int CLIENTS = 4;
     private static final int SILENCES = 10;
-    private static final int CALLS = 8; // of each client, between two silences
+    private static final int CALLS = 8; // Requests per client between two idle periods.
 
-    /** Another client goes on until the log's time says that a session which was not used since then has ended. */
+    /** Uses another client to advance the log time until every session that is idle now has expired. */
     private static void outlast(PaxosClient<Long, Long> other) {
         long begun = time(other);
         while (time(other) <= begun + SESSION_MILLIS) {
@@ -33,7 +33,7 @@ class ExpiredSessionsTest {
         }
     }
 
-    /** The time is told by any session: when its own has ended, or nobody answers for a while, it is asked again. */
+    /** Returns the log time. Retries if the client's own session has expired. */
     private static long time(PaxosClient<Long, Long> client) {
         while (true) {
             try {
@@ -45,10 +45,10 @@ class ExpiredSessionsTest {
     }
 
     /**
-     * Has a command answered. A session may end between its opening and its first command: then the next one is taken,
-     * as the one before may have been executed.
+     * Proposes commands until one succeeds. A session can expire before its first command. The retry then uses the next
+     * command, because the failed command may have been executed.
      *
-     * @return the command that was answered
+     * @return the command that succeeded
      */
     private static long answered(PaxosClient<Long, Long> client, long first) {
         AtomicLong command = new AtomicLong(first - 1);
@@ -67,7 +67,7 @@ class ExpiredSessionsTest {
     }
 
     @Test
-    void whoever_was_silent_for_too_long_is_told_and_can_go_on() throws Exception {
+    void an_idle_client_is_notified_of_its_expired_session_and_can_continue() throws Exception {
         try (HastyService service = new HastyService(new SplittableRandom(1));
                 PaxosClient<Long, Long> silent = service.relays.client();
                 PaxosClient<Long, Long> other = service.relays.client()) {
@@ -81,7 +81,7 @@ class ExpiredSessionsTest {
     }
 
     @Test
-    void over_a_faulty_network_each_command_is_executed_once_or_its_caller_is_told() throws Exception {
+    void over_a_faulty_network_each_command_is_executed_once_or_its_caller_gets_a_failure() throws Exception {
         for (long seed = 1; seed <= SEEDS; seed++) {
             run(seed);
         }
@@ -108,7 +108,7 @@ class ExpiredSessionsTest {
                 if (random.nextInt(3) == 0) {
                     service.crash(struck);
                 } else {
-                    service.relays.cut(struck); // with calls open
+                    service.relays.cut(struck); // Requests are still pending.
                 }
                 outlast(clients.get(random.nextInt(CLIENTS)));
             }

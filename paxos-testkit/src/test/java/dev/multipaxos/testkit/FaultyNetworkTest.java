@@ -12,18 +12,18 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * The client and the transport that users run, over connections that break in the middle of frames, stall, and lose
- * what was said, while members stop and start. What goes wrong is drawn from a seed; when it does, the machine decides.
+ * Runs the real client and transport over connections that break in mid-frame, stall and drop data, while members
+ * restart. A seed selects the faults, but their timing is not deterministic.
  */
 @Timeout(3_000)
 class FaultyNetworkTest {
 
     private static final int SEEDS = Integer.getInteger("network.seeds", 2);
     private static final int CLIENTS = 3;
-    private static final int CALLS = 400; // of each
+    private static final int CALLS = 400; // Requests per caller.
 
     @Test
-    void each_command_is_executed_once_or_its_caller_is_told() throws Exception {
+    void each_command_is_executed_once_or_its_caller_gets_a_failure() throws Exception {
         for (long seed = 1; seed <= SEEDS; seed++) {
             run(seed);
         }

@@ -12,9 +12,9 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * A port of this machine that passes on to another what comes, in pieces of any size. Once it is spoiled, each
- * direction of each connection goes wrong after some bytes, mostly in the middle of a frame: it is cut, or stalls, or
- * loses all that follows.
+ * A TCP proxy that forwards a local port to another in chunks of random size. When faults are enabled, each direction
+ * of each connection fails after a random number of bytes, usually in mid-frame: it is reset, stalls, or drops the
+ * remaining data.
  */
 final class FaultyRelay implements AutoCloseable {
 
@@ -36,11 +36,11 @@ final class FaultyRelay implements AutoCloseable {
     private volatile boolean spoiled;
 
     /**
-     * Listens.
+     * Starts the proxy.
      *
-     * @param port its own port
-     * @param target the port that it passes on to
-     * @param seed decides what goes wrong
+     * @param port the port to listen on
+     * @param target the port to forward to
+     * @param seed selects the faults
      */
     FaultyRelay(int port, int target, long seed) throws IOException {
         this.server = new ServerSocket(port, 50, InetAddress.getLoopbackAddress());
@@ -53,19 +53,19 @@ final class FaultyRelay implements AutoCloseable {
         return "127.0.0.1:" + server.getLocalPort();
     }
 
-    /** From now on new connections go wrong sooner or later. */
+    /** Resets all connections and injects faults into new ones. */
     void spoil() {
         spoiled = true;
         cut();
     }
 
-    /** From now on new connections are sound; there are no old ones. */
+    /** Resets all connections and stops injecting faults. */
     void heal() {
         spoiled = false;
         cut();
     }
 
-    /** Ends all connections at once, as if the machine were gone. */
+    /** Resets all connections, as if the machine had crashed. */
     void cut() {
         open.forEach(FaultyRelay::reset);
     }
@@ -82,7 +82,7 @@ final class FaultyRelay implements AutoCloseable {
                 Socket near = server.accept();
                 begin("connect", () -> connect(near));
             } catch (IOException e) {
-                // closed, or whoever came has gone again
+                // The server socket was closed, or the peer has already disconnected.
             }
         }
     }
@@ -129,7 +129,7 @@ final class FaultyRelay implements AutoCloseable {
                 }
             }
         } catch (IOException e) {
-            // one of them has gone, and the other one is told
+            // One side has disconnected. The finally block resets the other.
         } finally {
             reset(from);
             reset(to);
@@ -157,7 +157,7 @@ final class FaultyRelay implements AutoCloseable {
             socket.setSoLinger(true, 0);
             socket.close();
         } catch (IOException e) {
-            // it was closed
+            // The socket is already closed.
         }
     }
 

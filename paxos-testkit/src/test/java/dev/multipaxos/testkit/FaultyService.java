@@ -19,13 +19,10 @@ import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 
-/**
- * Three members as users run them; whatever reaches one of them, from the others or from clients, passes a {@link
- * FaultyRelay}.
- */
+/** Three members over TCP. All traffic to a member, from peers or clients, passes through a {@link FaultyRelay}. */
 final class FaultyService implements AutoCloseable {
 
-    /** Counts how often each command was executed; the answer is how often that is now. */
+    /** Counts the executions of each command and returns the new count. */
     static class Times implements StateMachine<Long, Long> {
         private final Map<Long, Long> times = new HashMap<>();
 
@@ -96,7 +93,7 @@ final class FaultyService implements AutoCloseable {
         return requireNonNull(nodes.get(id));
     }
 
-    /** Something happens that concerns one member: nobody reaches it for a moment, or it stops and starts again. */
+    /** Injects a fault at a random member: resets its connections, or restarts it. */
     void strike() {
         int id = 1 + random.nextInt(Relays.SIZE);
         if (random.nextInt(4) > 0) {
@@ -109,7 +106,7 @@ final class FaultyService implements AutoCloseable {
         start(id);
     }
 
-    /** {@return how often each command was executed; a member tells, behind all that was executed before} */
+    /** {@return the execution count of each command, from a linearizable read} */
     Map<Long, Long> executed() {
         return node(1).reader(Times.class)
                 .read(Consistency.LINEARIZABLE, Times::all)

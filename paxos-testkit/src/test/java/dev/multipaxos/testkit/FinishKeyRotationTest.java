@@ -42,7 +42,7 @@ class FinishKeyRotationTest {
     private static final GroupType<Note, String, String> NOTES =
             GroupType.of("note", name -> new Note(), Codec.utf8(), Codec.utf8());
 
-    /** Keeps the last text, and returns the one before it. */
+    /** Stores the last text and returns the previous one. */
     static class Note implements StateMachine<String, String> {
         String text = "";
 
@@ -68,7 +68,7 @@ class FinishKeyRotationTest {
     private final LocalNetwork network = new LocalNetwork(1);
     private final List<AutoCloseable> started = new ArrayList<>();
 
-    @SuppressWarnings("NullAway.Init") // by JUnit
+    @SuppressWarnings("NullAway.Init") // JUnit sets this field.
     @TempDir
     Path places;
 

@@ -31,7 +31,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What a cluster is founded with can be corrected until a storage has voted, and never afterwards (decision 32). */
+/**
+ * Checks that the bootstrap configuration can be corrected until a storage has voted, and never afterwards (decision
+ * 32).
+ */
 @Timeout(120)
 class FoundedAnewTest {
 
@@ -46,7 +49,7 @@ class FoundedAnewTest {
         running.clear();
     }
 
-    /** Members 1 to a number, on the ports behind another. */
+    /** Returns members 1 to {@code count}, each on the base port plus its id. */
     private static Membership members(int count, int port) {
         return Membership.of(IntStream.rangeClosed(1, count)
                 .mapToObj(id -> id + "=db" + id + ":" + (port + id))
@@ -107,12 +110,12 @@ class FoundedAnewTest {
         }
         assertServes(start(5, five), 1);
         assertThat(corrected.status().membership().members())
-                .as("whom it takes for members, and says in its snapshots")
+                .as("the membership that the node uses and writes to snapshots")
                 .containsExactly(1, 2, 3, 4, 5);
     }
 
     @Test
-    void a_storage_that_has_voted_stays_with_what_it_was_founded_with(@TempDir Path place) {
+    void the_bootstrap_configuration_cannot_change_after_the_storage_has_voted(@TempDir Path place) {
         assertServes(start(1, members(1, 7_000), FileStorage.at(place)), 1);
         closeAll();
 
@@ -127,9 +130,9 @@ class FoundedAnewTest {
         assertServes(start(1, members(1, 7_000), FileStorage.at(place)), 2);
     }
 
-    /** As the refusal says: Start the node with what the cluster was founded with. A program may have one storage object for all tries. */
+    /** Follows the advice in the error message. An application may reuse one storage object for all attempts. */
     @Test
-    void after_a_refusal_the_same_storage_object_opens_with_what_it_was_founded_with(@TempDir Path place) {
+    void after_a_rejected_start_the_same_storage_object_opens_with_the_original_configuration(@TempDir Path place) {
         FileStorage storage = FileStorage.at(place);
         assertServes(start(1, members(1, 7_000), storage), 1);
         closeAll();
@@ -139,9 +142,10 @@ class FoundedAnewTest {
         assertServes(start(1, members(1, 7_000), storage), 2);
     }
 
-    /** Nodes 1 and 2 serve; node 3 has met both, but was down before it could vote itself. */
+    /** Nodes 1 and 2 are serving. Node 3 has connected to both, but stopped before it was allowed to vote. */
     @Test
-    void who_was_corrected_away_from_an_earlier_version_s_words_returns_with_them() throws Exception {
+    void a_member_can_revert_to_a_bootstrap_configuration_with_addresses_spelled_by_an_earlier_version()
+            throws Exception {
         Membership words = Membership.of("1=Db1:7001", "2=Db2:7002", "3=Db3:7003");
         List<Founder> founders = words.members().stream()
                 .map(member -> new Founder(member.id(), member.address()))
@@ -178,16 +182,16 @@ class FoundedAnewTest {
     }
 
     /**
-     * Node 1 may vote, since more than half of the others know its storage. Those change to another list and back; had
-     * they forgotten it meanwhile, a second storage of node 1 could vote, too.
+     * Node 1 may vote, because a majority of the others have pinned its storage. The others then switch to another
+     * member list and back. If they forgot the pinned storage, a second storage of node 1 could vote too.
      */
     @Test
-    void who_returns_to_a_list_still_knows_whom_it_met_under_it() {
+    void a_member_that_reverts_to_a_member_list_remembers_the_storages_that_it_pinned_under_it() {
         for (int count : new int[] {3, 5}) {
             Membership list = members(count, 7_000);
             PaxosNode<Long, Long> one = start(1, list);
             int needed = (count - 1) / 2 + 1;
-            for (int id = 2; id <= 1 + needed; id++) { // one after the other, so that none of them may vote
+            for (int id = 2; id <= 1 + needed; id++) { // Runs one at a time, so that none of them may vote.
                 PaxosNode<Long, Long> other = start(id, list);
                 int last = id;
                 Cluster.await(() -> !one.status().membership().awaitedFounders().contains(last)
@@ -201,7 +205,7 @@ class FoundedAnewTest {
                 start(id, members(count, 7_100)).close();
                 start(id, list).close();
             }
-            for (int id = 3; id <= count; id++) { // of five, enough for the second storage without node 2
+            for (int id = 3; id <= count; id++) { // With five members, these suffice to confirm the second storage.
                 start(id, list);
             }
             if (count == 3) {
@@ -215,9 +219,9 @@ class FoundedAnewTest {
         }
     }
 
-    /** Earlier versions do not say in which cluster they met somebody. */
+    /** Earlier versions do not record the cluster in which they pinned a storage. */
     @Test
-    void whom_an_earlier_version_has_met_is_still_known_after_a_correction_that_was_taken_back() throws Exception {
+    void a_storage_pinned_by_an_earlier_version_stays_pinned_after_a_reverted_correction() throws Exception {
         Membership list = members(3, 7_000);
         MemoryStorage disk = new MemoryStorage();
         disks.put(1, disk);
@@ -236,12 +240,10 @@ class FoundedAnewTest {
         assertThat(twin.status().failure()).isInstanceOf(StorageRefused.class).hasMessageContaining("known here by b2");
     }
 
-    /**
-     * The directory was written by commit a9db4e1: 120 commands, a snapshot in the middle, and two others that it
-     * knows.
-     */
+    /** Commit a9db4e1 wrote the directory. It holds 120 commands, a snapshot in the middle, and two pinned peers. */
     @Test
-    void a_directory_of_an_earlier_version_opens_whole(@TempDir Path place) throws Exception {
+    void a_directory_of_an_earlier_version_opens_with_its_snapshot_and_pinned_peers(@TempDir Path place)
+            throws Exception {
         Path stored = Path.of(Objects.requireNonNull(getClass().getResource("/earlier-version/node-1"))
                 .toURI());
         try (Stream<Path> files = Files.list(stored)) {
@@ -263,10 +265,10 @@ class FoundedAnewTest {
     }
 
     @Test
-    void whom_the_wrong_list_has_met_is_not_believed_under_the_right_one() {
+    void a_storage_pinned_under_a_wrong_member_list_is_ignored_under_the_corrected_list() {
         Membership wrong = members(3, 7_100);
         PaxosNode<Long, Long> one = start(1, wrong);
-        start(2, wrong, new MemoryStorage()); // another machine answers there
+        start(2, wrong, new MemoryStorage()); // A different machine has that address.
         awaitAwaited(one, 3);
         closeAll();
 
@@ -276,7 +278,7 @@ class FoundedAnewTest {
     }
 
     @Test
-    void members_that_write_one_list_differently_find_each_other_and_their_storages_open_with_either() {
+    void different_spellings_of_one_member_list_are_equivalent_for_peers_and_storages() {
         Membership names = Membership.of("1=localhost:7001", "2=LOCALHOST:7002", "3=Db3.example:07003");
         Membership numbers = Membership.of("1=[::1]:7001", " 2 = 127.0.0.1:7002 ", "3=db3.example:7003");
         start(1, names);
@@ -290,7 +292,7 @@ class FoundedAnewTest {
     }
 
     @Test
-    void nobody_dials_a_single_member_so_its_address_may_change() {
+    void the_address_of_a_single_member_may_change() {
         assertServes(start(1, Membership.of("1=db1:7001")), 1);
         closeAll();
         assertServes(start(1, Membership.of("1=elsewhere:7009")), 2);

@@ -13,7 +13,7 @@ import java.time.Duration;
 import java.time.Instant;
 import org.junit.jupiter.api.Test;
 
-/** Reads on any member that see enough, and say so when they cannot. */
+/** Checks that a read on any member meets its freshness requirement or fails with the reason. */
 class FreshnessTest {
 
     private static final Duration SHORT = Duration.ofMillis(300);
@@ -23,7 +23,7 @@ class FreshnessTest {
     }
 
     @Test
-    void every_member_sees_what_a_bookmark_has_seen_and_raises_it() {
+    void a_read_on_any_member_sees_the_writes_of_a_bookmark_and_advances_it() {
         try (Cluster cluster = new Cluster(3).startAll()) {
             Bookmark seen = new Bookmark();
             for (long sum = 1; sum <= 30; sum++) {
@@ -41,7 +41,7 @@ class FreshnessTest {
     }
 
     @Test
-    void a_bookmark_that_no_member_has_reached_is_named_with_how_far_this_one_is() {
+    void a_read_after_an_unreached_bookmark_fails_and_reports_both_slots() {
         try (Cluster cluster = new Cluster(1).startAll()) {
             Bookmark seen = new Bookmark();
             cluster.node(1).propose(1L, seen).join();
@@ -72,7 +72,7 @@ class FreshnessTest {
     }
 
     @Test
-    void members_answer_without_the_leader_what_was_acknowledged() {
+    void a_quorum_read_on_any_member_sees_all_acknowledged_writes() {
         try (Cluster cluster = new Cluster(3).startAll()) {
             for (long sum = 1; sum <= 10; sum++) {
                 cluster.node(1).propose(1L).join();
@@ -86,9 +86,9 @@ class FreshnessTest {
         }
     }
 
-    /** Both others are gone: nobody can say any more how old this state is, but it is not older than a minute. */
+    /** With both peers down, the member cannot refresh its state, but knows that it is less than a minute old. */
     @Test
-    void a_member_that_is_alone_answers_as_long_as_its_state_is_young_enough() {
+    void an_isolated_member_serves_reads_while_its_state_is_within_the_staleness_bound() {
         try (Cluster cluster = new Cluster(3).startAll()) {
             int leader = cluster.awaitLeader();
             int follower = cluster.follower(leader);
@@ -112,7 +112,7 @@ class FreshnessTest {
     }
 
     @Test
-    void a_read_is_told_the_slot_and_the_time_of_the_log() {
+    void a_read_receives_the_slot_and_the_log_time() {
         try (Cluster cluster = new Cluster(1).startAll()) {
             Bookmark seen = new Bookmark();
             cluster.node(1).propose(1L, seen).join();
@@ -127,7 +127,7 @@ class FreshnessTest {
     }
 
     @Test
-    void what_makes_no_sense_is_refused_at_once() {
+    void a_zero_staleness_bound_and_a_negative_bookmark_are_rejected() {
         assertThatThrownBy(() -> Freshness.within(Duration.ZERO))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessage("the age PT0S must be positive; Consistency.LINEARIZABLE sees everything");

@@ -22,17 +22,17 @@ import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Three members behind {@link Relays} whose sessions last a moment. An application cannot set that, so each member is a
- * {@link SteppedNode} on a thread of this service's own.
+ * Three members behind {@link Relays}, with a very short session timeout. The public API cannot set that timeout, so
+ * each member is a {@link SteppedNode} on a dedicated thread.
  */
 final class HastyService implements AutoCloseable {
 
-    /** A command that is answered with the time of the log, in milliseconds. */
+    /** The command that returns the log time in milliseconds. */
     static final long TIME = Long.MIN_VALUE;
 
     static final long SESSION_MILLIS = 50;
 
-    /** Counts, and tells the time. */
+    /** Counts executions, and also handles the {@code TIME} command. */
     private static final class ClockedTimes extends FaultyService.Times {
         @Override
         public Long apply(Context at, Long command) {
@@ -93,7 +93,7 @@ final class HastyService implements AutoCloseable {
             }
         }
 
-        /** Ends it, whatever stops it. */
+        /** Stops the member and ignores any failure. */
         void end() {
             closing = true;
             boolean interrupted = false;
@@ -156,7 +156,7 @@ final class HastyService implements AutoCloseable {
         members.put(id, new Running(machine, SteppedNode.start(settings, wiring)));
     }
 
-    /** A member loses its power, and comes back. */
+    /** Simulates a power loss of a member and restarts it. */
     void crash(int id) throws Exception {
         MemoryStorage left = requireNonNull(disks.get(id)).crash();
         requireNonNull(members.get(id)).end();
@@ -167,8 +167,8 @@ final class HastyService implements AutoCloseable {
     /**
      * Stops all members.
      *
-     * @param last a command that was answered behind all others
-     * @return how often each command was executed
+     * @param last a command that completed after all others
+     * @return the execution count of each command
      */
     Map<Long, Long> stop(long last) {
         members.values().forEach(Running::close);

@@ -46,7 +46,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Clients of hosts, with threads, files and sockets. */
+/** Tests {@link HostClient} with real threads, files and sockets. */
 class HostClientTest {
 
     private final Path directory;
@@ -83,7 +83,7 @@ class HostClientTest {
     }
 
     @Test
-    void any_host_leads_to_every_group() {
+    void a_client_reaches_every_group_through_any_host() {
         hosts.start(1, 2, 3);
         Hosts.all(60, i -> hosts.get(1).create(COUNTER, "g" + i, 1));
         try (HostClient client = through(2).start()) {
@@ -101,7 +101,7 @@ class HostClientTest {
     }
 
     @Test
-    void commands_are_executed_once_while_hosts_die_join_and_retire() {
+    void commands_are_executed_once_while_hosts_stop_join_and_retire() {
         hosts.start(1, 2, 3);
         Hosts.all(12, i -> hosts.get(1).create(COUNTER, "g" + i));
         try (HostClient client = through(3).start()) {
@@ -127,7 +127,7 @@ class HostClientTest {
     }
 
     @Test
-    void a_group_is_followed_to_a_host_that_it_was_not_on_and_back_over_the_same_connections() {
+    void a_client_follows_a_group_to_another_host_and_back_without_reconnecting() {
         Set<List<Object>> connections = ConcurrentHashMap.newKeySet();
         hosts.settings = host -> host.transport(noting(connections));
         hosts.start(1, 2, 3);
@@ -146,7 +146,7 @@ class HostClientTest {
         assertThat(connections).hasSize(2);
     }
 
-    /** {@return a transport that notes the connections of the clients to which groups speak} */
+    /** {@return a transport that records the client connections on which groups respond} */
     private static Transport noting(Set<List<Object>> connections) {
         Transport real = NettyTransport.tcp();
         InvocationHandler notes = (proxy, method, arguments) -> {
@@ -160,7 +160,7 @@ class HostClientTest {
     }
 
     @Test
-    void unknown_stopped_and_removed_groups_say_so_and_the_others_go_on() {
+    void requests_to_unknown_stopped_and_removed_groups_fail_with_the_reason_and_other_groups_work() {
         hosts.start(1, 2, 3);
         hosts.createCounters(2);
         try (HostClient client = through(1).start()) {
@@ -177,7 +177,7 @@ class HostClientTest {
     }
 
     @Test
-    void a_later_group_of_the_same_name_gets_neither_the_commands_nor_the_session_of_the_earlier_one() {
+    void a_recreated_group_gets_neither_the_commands_nor_the_sessions_of_the_removed_group() {
         CompletableFuture<Boolean> executing = new CompletableFuture<>();
         CompletableFuture<Boolean> goOn = new CompletableFuture<>();
         GroupType<Counter, Long, Long> slow = GroupType.of(
@@ -214,7 +214,7 @@ class HostClientTest {
         }
     }
 
-    /** Answers with the session of the command. */
+    /** Returns the session id of each command. */
     static class Sessions extends Counter {
         @Override
         public Long apply(Context at, Long ignored) {
@@ -222,7 +222,7 @@ class HostClientTest {
         }
     }
 
-    /** Its sum is the session that has ended last. */
+    /** Stores the id of the last ended session in its sum. */
     static final class Minding extends Sessions {
         @Override
         public void sessionEnded(Context at, long session) {
@@ -231,7 +231,7 @@ class HostClientTest {
     }
 
     @Test
-    void an_idle_session_lapses_unless_the_state_machine_minds() {
+    void an_idle_session_is_kept_alive_only_if_the_state_machine_handles_session_ends() {
         var plain = GroupType.of("plain", name -> new Sessions(), Codec.int64(), Codec.int64());
         var minding = GroupType.of("minding", name -> new Minding(), Codec.int64(), Codec.int64());
         assertThatThrownBy(through(1).sessionIdle(Duration.ofMinutes(1))::start).hasMessageContaining("sessionIdle");
@@ -266,7 +266,7 @@ class HostClientTest {
 
     @Test
     @SuppressWarnings("try") // The operator only starts and closes the transport.
-    void the_reads_of_a_client_that_has_gone_are_forgotten() throws IOException {
+    void the_pending_reads_of_a_disconnected_client_are_dropped() throws IOException {
         Timing patient = Timing.defaults().withCallDeadline(Duration.ofHours(1));
         Transport asker = NettyTransport.tcp();
         try (PaxosHost host = alone().types(COUNTER).timing(patient).start()) {
@@ -287,7 +287,7 @@ class HostClientTest {
     }
 
     @Test
-    void calls_are_bounded_and_end_with_the_client() {
+    void pending_requests_are_limited_and_fail_when_the_client_is_closed() {
         HostClient.Group<Long, Long> alice;
         CompletableFuture<Long> open;
         try (HostClient client = through(1).inFlight(1, 100).start()) {
@@ -301,7 +301,7 @@ class HostClientTest {
     }
 
     @Test
-    void the_wrong_kind_of_client_is_told_what_to_use() throws IOException {
+    void the_wrong_kind_of_client_gets_an_error_that_names_the_right_one() throws IOException {
         Duration brief = Duration.ofMillis(50);
         try (PaxosHost host = alone().types(COUNTER).start();
                 var client = PaxosClient.builder(Codec.int64(), Codec.int64())
@@ -369,7 +369,7 @@ class HostClientTest {
     }
 
     @Test
-    void the_authorizer_judges_clients_by_their_certificates() throws InterruptedException {
+    void the_authorizer_identifies_clients_by_their_certificates() throws InterruptedException {
         assumeTrue(certify("ca", ""), "OpenSSL 3 is needed to make certificates");
         Transport guarded = NettyTransport.tls(tls("node/1"))
                 .withAuthorizer((who, action) -> who.equals("writer") == (action == Authorizer.Action.PROPOSE));

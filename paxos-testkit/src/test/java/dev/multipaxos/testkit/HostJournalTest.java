@@ -26,10 +26,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The one journal of a host stays short, whatever its groups do or cannot do, and loses nothing. */
+/** Checks that the shared journal of a host is compacted without data loss, whatever the state of its groups. */
 class HostJournalTest {
 
-    /** Keeps the last command, of any size. */
+    /** Stores the last command, which may have any size. */
     private static class Last implements StateMachine<String, String> {
         String text = "";
 
@@ -65,7 +65,7 @@ class HostJournalTest {
         hosts.close();
     }
 
-    /** Writes until none of the segments is left that these hosts have now. */
+    /** Writes until all current journal segments of the given hosts have been deleted. */
     private void turnOver(int... ids) {
         PaxosGroup<Last, String, String> noisy =
                 hosts.get(ids[0]).create(LAST, "noisy").join();
@@ -81,7 +81,7 @@ class HostJournalTest {
     }
 
     @Test
-    void groups_that_rest_hold_no_segment_and_need_no_file() {
+    void quiescent_groups_neither_retain_journal_segments_nor_need_snapshot_files() {
         hosts.settings = host -> host.types(LAST);
         hosts.start(1, 2, 3);
         hosts.createCounters(50);
@@ -95,7 +95,7 @@ class HostJournalTest {
     }
 
     @Test
-    void a_host_that_was_away_gets_small_and_large_snapshots_and_files_go_with_their_group() {
+    void a_lagging_host_receives_small_and_large_snapshots_and_deletes_them_with_their_group() {
         hosts.settings = host -> host.types(LAST);
         hosts.start(1, 2, 3);
         PaxosGroup<Last, String, String> large =
@@ -106,7 +106,7 @@ class HostJournalTest {
         takeSnapshotOfLarge(1);
         takeSnapshotOfLarge(2);
         turnOver(1, 2);
-        hosts.stop(1, 2); // What they have in memory would do in place of a snapshot.
+        hosts.stop(1, 2); // Otherwise they could send the slots from memory instead of a snapshot.
 
         hosts.start(1, 2, 3);
 
@@ -128,7 +128,7 @@ class HostJournalTest {
     }
 
     @Test
-    void a_stopped_group_holds_no_segment_and_goes_on_when_its_code_is_mended() {
+    void a_stopped_group_retains_no_journal_segment_and_resumes_after_its_bug_is_fixed() {
         AtomicBoolean mended = new AtomicBoolean();
         GroupType<Counter, Long, Long> type = GroupType.of(
                 "fragile",
@@ -156,7 +156,7 @@ class HostJournalTest {
     }
 
     @Test
-    void a_snapshot_that_cannot_be_restored_does_not_take_the_place_of_the_log() {
+    void a_snapshot_that_cannot_be_restored_does_not_replace_the_log() {
         GroupType<Counter, Long, Long> type = GroupType.of(
                 "unflushed",
                 name -> new Counter() {

@@ -27,7 +27,7 @@ import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/** Three founding hosts, and perhaps more, with files and sockets of this machine. */
+/** Three initial hosts and up to two that join later, with real files and local sockets. */
 final class Hosts implements AutoCloseable {
 
     static final GroupType<Counter, Long, Long> COUNTER =
@@ -80,7 +80,7 @@ final class Hosts implements AutoCloseable {
         for (int id : ids) {
             running.put(id, settings.apply(builder(id).types(COUNTER)).start());
         }
-        // A founder follows no leader before the others know its storage, so none of them may leave until then.
+        // An initial host follows no leader until the others have pinned its storage, so no host may stop before then.
         if (ids.length >= FOUNDERS) {
             Cluster.await(
                     () -> IntStream.of(ids).allMatch(id -> get(id).status().catalogLeader() != 0));
@@ -107,19 +107,19 @@ final class Hosts implements AutoCloseable {
                 .join();
     }
 
-    /** Creates the counters g0, g1 and so on, and adds to each its number. */
+    /** Creates the counters g0, g1 and so on, and adds its index to each. */
     void createCounters(int count) {
         all(count, i -> get(1).create(COUNTER, "g" + i).thenCompose(group -> group.propose((long) i)));
     }
 
-    /** {@return the results of so many calls that are open at the same time} */
+    /** {@return the results of {@code count} concurrent requests} */
     static <T> List<T> all(int count, IntFunction<CompletableFuture<T>> call) {
         return IntStream.range(0, count).mapToObj(call).toList().stream()
                 .map(CompletableFuture::join)
                 .toList();
     }
 
-    /** {@return the names of a host's files that begin so} */
+    /** {@return the names of a host's files that start with the prefix} */
     List<String> files(int id, String prefix) {
         try (Stream<Path> all = Files.list(directory(id))) {
             return all.map(file -> file.getFileName().toString())

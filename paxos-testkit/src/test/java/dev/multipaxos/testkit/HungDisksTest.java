@@ -17,19 +17,19 @@ import java.util.List;
 import java.util.concurrent.CompletionException;
 import org.junit.jupiter.api.Test;
 
-/** A disk that was quick, so that the loop waits for it itself, and then answers nothing for a while. */
+/** Tests a disk that hangs after it has been fast enough for the event loop to fsync it directly. */
 class HungDisksTest {
 
     /**
-     * A disk that begins to hang while the loop forces it. Held at any other moment it might catch the journal's
-     * thread, which writes now and then, too.
+     * A disk that starts to hang during an fsync on the event loop. If it were blocked at an arbitrary moment, it might
+     * block the journal thread instead, which also writes periodically.
      */
     private static final class Hanging {
         private final MemoryStorage disk;
         private volatile boolean isDue;
         private volatile boolean hasHung;
 
-        // These count the commands of hang(), and are the test thread's.
+        // These count the commands of hang(). Only the test thread uses them.
         private long answered;
         private long failed;
 
@@ -37,7 +37,7 @@ class HungDisksTest {
             this.disk = disk;
         }
 
-        /** {@return the same storage, which the loop may write, too} */
+        /** {@return a view of the storage that allows the event loop to write too} */
         DurableStorage storage() {
             return (DurableStorage) Proxy.newProxyInstance(
                     DurableStorage.class.getClassLoader(),
@@ -59,7 +59,7 @@ class HungDisksTest {
                     });
         }
 
-        /** Proposes until the loop hangs, and a call has failed at its deadline. Mostly that is the first one. */
+        /** Proposes until the event loop hangs and a request has timed out. The first request usually suffices. */
         void hang(PaxosNode<Long, Long> node, Duration deadline) {
             isDue = true;
             Cluster.await(() -> {
@@ -77,7 +77,7 @@ class HungDisksTest {
     }
 
     @Test
-    void a_leader_whose_disk_hangs_is_replaced_and_its_calls_end_in_time_and_it_comes_back() {
+    void a_leader_with_a_hung_disk_is_replaced_times_out_its_requests_and_recovers() {
         try (Cluster cluster = new Cluster(3)) {
             List<Hanging> disks = new ArrayList<>();
             for (int id = 1; id <= 3; id++) {
@@ -110,16 +110,18 @@ class HungDisksTest {
         }
     }
 
-    /** The loop goes on while another thread waits for the disk, and so do the heartbeats: nobody else would notice. */
+    /**
+     * While another thread waits for the disk, the event loop keeps sending heartbeats, so no follower would notice.
+     */
     @Test
-    void a_leader_whose_disk_hangs_for_long_lets_another_lead_and_says_why() {
+    void a_leader_whose_disk_hangs_for_long_transfers_leadership_and_reports_the_reason() {
         try (Cluster cluster = new Cluster(3).startAll()) {
             int leader = cluster.awaitLeader();
             PaxosNode<Long, Long> hung = cluster.node(leader);
             hung.propose(1L).join();
             Cluster.await(() -> hung.status().health().isReady());
             cluster.disk(leader).hold();
-            hung.propose(1L).join(); // the others are enough
+            hung.propose(1L).join(); // The other two members form a quorum.
             Cluster.await(() -> {
                 int next = cluster.node(cluster.follower(leader)).status().leader();
                 return next != 0 && next != leader;
@@ -135,7 +137,7 @@ class HungDisksTest {
     }
 
     @Test
-    void a_call_that_has_ended_is_let_go_while_the_loop_still_waits_for_the_disk() {
+    void a_timed_out_request_is_garbage_collected_while_the_loop_waits_for_the_disk() {
         try (Cluster cluster = new Cluster(1)) {
             cluster.forceOnLoop = true;
             Hanging disk = new Hanging(cluster.disk(1));
@@ -150,7 +152,7 @@ class HungDisksTest {
         }
     }
 
-    /** {@return what the query holds} */
+    /** {@return a weak reference to an object that a timed-out query has captured} */
     private static WeakReference<Object> askInVain(PaxosNode<Long, Long> node) {
         Object held = new Object();
         assertThatThrownBy(() -> node.read(Consistency.LOCAL, held::hashCode, Duration.ofMillis(1))

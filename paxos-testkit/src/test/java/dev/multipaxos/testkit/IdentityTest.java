@@ -21,7 +21,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Whose storage may vote: the first start, a wiped disk, a twin, an old copy ({@code docs/internals/protocol.md} §8, Identity). */
+/**
+ * Tests which storages may vote: at the first start, after a disk wipe, with a duplicate node, and with a stale copy
+ * ({@code docs/internals/protocol.md} §8, Identity).
+ */
 @Timeout(120)
 class IdentityTest {
 
@@ -59,7 +62,7 @@ class IdentityTest {
                     .hasCauseInstanceOf(PaxosException.Unavailable.class)
                     .hasMessageContaining("awaitedFounders");
             for (NodeStatus waiting : List.of(one.status(), two.status())) {
-                assertThat(waiting.ballot()).as("nobody campaigned").isEqualTo(Ballot.ZERO);
+                assertThat(waiting.ballot()).as("no member started an election").isEqualTo(Ballot.ZERO);
                 assertThat(waiting.leader()).isZero();
             }
             cluster.start(3);
@@ -73,7 +76,7 @@ class IdentityTest {
             cluster.crash(1);
             cluster.crash(2);
             cluster.start(1);
-            assertServes(cluster.start(2), 3); // confirmation is durable: the third is not asked again
+            assertServes(cluster.start(2), 3); // Confirmation is durable, so node 3 is no longer needed.
         }
     }
 
@@ -92,7 +95,7 @@ class IdentityTest {
     }
 
     @Test
-    void a_founder_that_crashes_while_it_waits_goes_on_waiting() {
+    void an_initial_member_that_crashes_during_bootstrap_resumes_waiting() {
         try (Cluster cluster = new Cluster(3)) {
             PaxosNode<Long, Long> one = cluster.start(1);
             cluster.start(2);
@@ -107,7 +110,7 @@ class IdentityTest {
     }
 
     @Test
-    void the_first_start_goes_on_though_frames_are_lost() {
+    void the_first_start_completes_despite_lost_frames() {
         try (Cluster cluster = new Cluster(3)) {
             cluster.network.lose(0.5);
             cluster.startAll();
@@ -118,7 +121,7 @@ class IdentityTest {
     }
 
     @Test
-    void a_single_node_asks_nobody() {
+    void a_single_node_bootstraps_without_waiting() {
         try (Cluster cluster = new Cluster(1)) {
             PaxosNode<Long, Long> alone = cluster.start(1);
             assertThat(alone.status().membership().awaitedFounders()).isEmpty();
@@ -129,7 +132,7 @@ class IdentityTest {
     // ---- a wiped disk
 
     @Test
-    void a_wiped_disk_stops_its_node_and_the_others_go_on() {
+    void a_node_with_a_wiped_disk_stops_and_the_others_continue() {
         try (Cluster cluster = new Cluster(3).startAll()) {
             int other = cluster.awaitLeader();
             int wiped = cluster.follower(other);
@@ -138,7 +141,9 @@ class IdentityTest {
             cluster.disks.put(wiped, new MemoryStorage());
             PaxosNode<Long, Long> forgetful = cluster.start(wiped);
             assertStops(forgetful, Reason.LOST_MEMORY, "node " + wiped + " has lost its memory, or was started twice");
-            assertThat(forgetful.status().ballot()).as("it promised nothing").isEqualTo(Ballot.ZERO);
+            assertThat(forgetful.status().ballot())
+                    .as("the node made no promise")
+                    .isEqualTo(Ballot.ZERO);
             assertServes(cluster.node(other), 2);
         }
     }
@@ -163,16 +168,16 @@ class IdentityTest {
         }
     }
 
-    // ---- a twin
+    // ---- a duplicate node
 
     @Test
-    void a_twin_with_another_directory_stops_and_the_first_goes_on() {
+    void a_duplicate_node_with_another_directory_stops_and_the_original_continues() {
         try (Cluster cluster = new Cluster(3).startAll()) {
             int node = cluster.follower(cluster.awaitLeader());
             PaxosNode<Long, Long> first = cluster.node(node);
             assertServes(first, 1);
             LocalTransport firstsEnd = requireNonNull(cluster.transports.get(node));
-            cluster.network.down(firstsEnd); // the twin takes the place where the others look for the node
+            cluster.network.down(firstsEnd); // The duplicate takes over the node's address.
             try (PaxosNode<Long, Long> twin = cluster.start(node, new MemoryStorage())) {
                 assertStops(twin, Reason.LOST_MEMORY, "started twice");
             }
@@ -183,13 +188,13 @@ class IdentityTest {
         }
     }
 
-    // ---- an old copy
+    // ---- a stale copy
 
     private FileStorage directory(String name) {
         return FileStorage.at(place.resolve(name)).withSegmentBytes(1 << 20);
     }
 
-    /** Three nodes, the third over a directory, that have executed a command. */
+    /** Starts three nodes, the third on a data directory, and executes a command. */
     private void foundWithDirectory(Cluster cluster) {
         PaxosNode<Long, Long> one = cluster.start(1);
         PaxosNode<Long, Long> two = cluster.start(2);
@@ -214,7 +219,7 @@ class IdentityTest {
     }
 
     @Test
-    void a_directory_that_is_restored_from_an_old_copy_stops_its_node() {
+    void a_node_stops_when_its_directory_is_restored_from_a_stale_copy() {
         try (Cluster cluster = new Cluster(3)) {
             foundWithDirectory(cluster);
             stop(cluster, 3);
@@ -227,13 +232,13 @@ class IdentityTest {
             assertStops(restored, Reason.OLD_COPY, "old copy", "Start the node with the original", "another life 2");
             stop(cluster, 3);
             assertServes(cluster.node(1), 3);
-            assertServes(cluster.start(3, directory("node")), 4); // the right one is welcome
+            assertServes(cluster.start(3, directory("node")), 4); // The original directory is still accepted.
         }
     }
 
-    /** Each start makes a journal a little longer, and by its length and the number of its starts it is known. */
+    /** Peers recognize a stale copy by its journal length and boot count, and each start increases both. */
     @Test
-    void an_old_copy_stays_out_however_often_it_is_started() {
+    void a_stale_copy_is_rejected_however_often_it_is_started() {
         try (Cluster cluster = new Cluster(3)) {
             foundWithDirectory(cluster);
             stop(cluster, 3);
@@ -253,9 +258,9 @@ class IdentityTest {
         }
     }
 
-    /** Somebody has copied the disks of members, started the copies, and let them reach a real member. */
+    /** An operator has copied the disks of members and started the copies, which can reach a real member. */
     @Test
-    void who_was_refused_by_a_copy_of_the_cluster_can_be_started_again() {
+    void a_member_rejected_by_a_copy_of_the_cluster_restarts_with_forget_refusal() {
         try (Cluster cluster = new Cluster(3)) {
             PaxosNode<Long, Long> one = cluster.start(1, directory("one"));
             PaxosNode<Long, Long> two = cluster.start(2);
@@ -283,7 +288,7 @@ class IdentityTest {
     }
 
     @Test
-    void an_old_copy_is_known_to_peers_that_were_restarted_by_the_lives_that_they_have_seen() {
+    void restarted_peers_recognize_a_stale_copy_by_its_boot_count() {
         try (Cluster cluster = new Cluster(3)) {
             foundWithDirectory(cluster);
             stop(cluster, 3);
@@ -301,7 +306,7 @@ class IdentityTest {
     }
 
     @Test
-    void of_a_directory_and_its_copy_that_both_run_one_stops() {
+    void when_a_directory_and_its_copy_both_run_the_copy_stops() {
         try (Cluster cluster = new Cluster(3)) {
             foundWithDirectory(cluster);
             stop(cluster, 3);
@@ -320,7 +325,7 @@ class IdentityTest {
     }
 
     @Test
-    void nodes_that_are_killed_again_and_again_are_never_taken_for_old_copies() {
+    void nodes_that_crash_repeatedly_are_never_mistaken_for_stale_copies() {
         try (Cluster cluster = new Cluster(3).startAll()) {
             for (int kills = 1; kills <= 30; kills++) {
                 assertServes(cluster.node(1 + kills % 3), kills);

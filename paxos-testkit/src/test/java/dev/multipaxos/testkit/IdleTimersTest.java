@@ -25,14 +25,14 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Timers of whole nodes while nobody proposes anything. */
+/** Tests state machine timers on complete nodes while no commands are proposed. */
 @Timeout(120)
 class IdleTimersTest {
 
-    /** Where a timer fired, and which it was. */
+    /** The node, slot and deadline of a timer that fired. */
     private record Rang(int node, long slot, long deadline) {}
 
-    /** One alarm, so many milliseconds ahead; answers the session of whoever sets it. */
+    /** Sets a single timer the given number of milliseconds ahead, and returns the caller's session id. */
     private final class Alarm implements StateMachine<Long, Long> {
         private final int node;
         private long deadline;
@@ -103,15 +103,15 @@ class IdleTimersTest {
 
     private Rang next() throws InterruptedException {
         Rang next = rang.poll(LONG.toSeconds(), TimeUnit.SECONDS);
-        assertThat(next).as("a timer rings").isNotNull();
+        assertThat(next).as("a timer fires").isNotNull();
         return next;
     }
 
     @Test
-    void a_timer_of_a_new_cluster_rings_at_every_member_in_one_slot_though_nobody_proposes_anything() throws Exception {
+    void a_timer_fires_in_the_same_slot_on_every_member_of_an_idle_cluster() throws Exception {
         startAll();
         assertThat(node(1).propose(50L, LONG).join())
-                .as("the session of the first command is told")
+                .as("the first command has a session")
                 .isPositive();
         Rang first = next();
         assertThat(first.deadline()).isPositive();
@@ -129,7 +129,7 @@ class IdleTimersTest {
         node(2).snapshot().join();
         stopAll();
         disks.replaceAll((id, disk) -> disk.crash());
-        rang.clear(); // if it has rung already, it rings once more in the slots that are executed again
+        rang.clear(); // A timer that has already fired fires again during replay.
         startAll();
         Rang first = next();
         Rang second = next();
@@ -138,7 +138,7 @@ class IdleTimersTest {
     }
 
     @Test
-    void a_timer_rings_under_the_next_leader() throws Exception {
+    void a_timer_fires_after_a_leader_change() throws Exception {
         startAll();
         Cluster.awaitFounded(node(1), node(2), node(3));
         node(1).propose(1_000L, LONG).join();

@@ -56,8 +56,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Every callback of this application leaves the interrupt flag set. Nodes, hosts and clients with real files and
- * sockets must keep working, and no callback may find the flag that another one has left.
+ * Every callback in this test leaves the interrupt flag set. Nodes, hosts and clients with real files and sockets must
+ * keep working, and no callback may see a flag that another callback has set.
  */
 class InterruptFlagTest {
     private static final Timing TIMING = Timing.defaults().withCallDeadline(LONG);
@@ -78,16 +78,19 @@ class InterruptFlagTest {
     private final Thread testThread = Thread.currentThread();
     private final Set<String> called = ConcurrentHashMap.newKeySet();
     private final Set<String> foundFlag = ConcurrentHashMap.newKeySet();
-    private final AtomicLong sum = new AtomicLong(); // of all commands that were submitted
+    private final AtomicLong sum = new AtomicLong(); // The sum of all submitted commands.
     private volatile @Nullable Thread snapshotThread;
-    private boolean submitting; // read by the test's thread only
+    private boolean submitting; // Only the test thread reads this field.
 
     InterruptFlagTest(@TempDir Path directory) throws IOException {
         this.directory = directory;
         this.address = "127.0.0.1:" + Ports.free(1)[0];
     }
 
-    /** While the test submits a call, its own thread runs codecs and completed callbacks, and the flag is its own. */
+    /**
+     * Records a callback and sets the flag. Skips codecs and callbacks that run inline while the test submits a
+     * request.
+     */
     private void enter(String callback) {
         if (Thread.currentThread().equals(testThread) && submitting) {
             return;
@@ -174,7 +177,7 @@ class InterruptFlagTest {
         }
     }
 
-    /** It reports its store as lost at a restart, which then installs a snapshot if the journal is trimmed. */
+    /** Reports its store as lost after a restart, so the node installs a snapshot if the journal is trimmed. */
     private final class StoredMachine extends Machine implements DurableStateMachine<Long, Long> {
         private long durable;
 
@@ -274,7 +277,10 @@ class InterruptFlagTest {
         }
     }
 
-    /** Repeats a call until the library has run its callback: that of a completed future runs on the caller's thread. */
+    /**
+     * Repeats a request until a library thread has run its callback. The callback of an already completed future runs
+     * on the caller's thread instead.
+     */
     private void withCallback(String name, Supplier<CompletableFuture<?>> call) {
         await(() -> {
             List<CompletableFuture<?>> calls = submit(() -> Stream.generate(call)

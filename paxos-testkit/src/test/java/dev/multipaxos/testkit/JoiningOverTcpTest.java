@@ -25,7 +25,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Nodes that join, and members that run at other addresses than before, on sockets of this machine. */
+/** Tests nodes that join and members that change their address, over local sockets. */
 @Timeout(180)
 class JoiningOverTcpTest {
 
@@ -64,7 +64,7 @@ class JoiningOverTcpTest {
         }
     }
 
-    /** As it was started the first time. */
+    /** Starts or restarts a member with its original configuration. */
     private void start(int id) {
         stop(id);
         nodes.put(
@@ -87,7 +87,7 @@ class JoiningOverTcpTest {
         add(1);
     }
 
-    /** By every member. */
+    /** Proposes the delta at every member. */
     private void add(long delta) {
         nodes.values().forEach(node -> node.propose(delta).join());
     }
@@ -97,22 +97,22 @@ class JoiningOverTcpTest {
                 .allMatch(node -> node.status().peers().connected().size() == 2));
     }
 
-    /** All with one list, that of before: at the end nobody is there any more. */
+    /** Every member uses the original addresses as seeds, although in the end no member listens on them. */
     @Test
-    void whoever_moves_last_remembers_where_the_others_have_gone() {
+    void the_last_member_to_move_remembers_the_new_addresses_of_the_others() {
         startAll();
         for (int id = 1; id <= 3; id++) {
             move(id, before);
             awaitEachOther();
         }
         add(1);
-        start(3); // whoever looks after it has forgotten that it has moved
+        start(3); // Restarts the member with its outdated configuration.
         awaitEachOther();
         add(1);
     }
 
     @Test
-    void all_can_go_back_to_where_they_began() {
+    void all_members_can_move_back_to_their_original_addresses() {
         startAll();
         for (int id = 1; id <= 3; id++) {
             move(id, after);
@@ -129,10 +129,10 @@ class JoiningOverTcpTest {
     }
 
     @Test
-    void a_seed_that_is_silent_does_not_hold_up_the_others() throws Exception {
+    void an_unresponsive_seed_does_not_delay_a_join_through_other_seeds() throws Exception {
         startAll();
         try (ServerSocket silent = new ServerSocket(0, 50, InetAddress.getLoopbackAddress())) {
-            String gone = "127.0.0.1:" + silent.getLocalPort(); // whoever is asked there gives up after 5 s
+            String gone = "127.0.0.1:" + silent.getLocalPort(); // A request to this address times out after 5 s.
             PaxosNode<Long, Long> node = builder(4)
                     .timing(TIMING.withCallDeadline(Duration.ofSeconds(15)))
                     .join(new Member(4, after[0]), gone, gone, gone, gone, before[0])
@@ -142,9 +142,9 @@ class JoiningOverTcpTest {
         }
     }
 
-    /** Each asks for a free id before the members have heard of the other. */
+    /** Both nodes check that the id is free before the members know of either. */
     @Test
-    void of_two_machines_that_took_one_id_the_one_that_is_no_member_stops_and_says_why() throws Exception {
+    void when_two_nodes_join_with_one_id_the_node_that_is_not_added_stops_with_the_reason() throws Exception {
         startAll();
         PaxosNode<Long, Long> one =
                 builder(4).join(new Member(4, after[0]), before).start();
@@ -167,7 +167,7 @@ class JoiningOverTcpTest {
     }
 
     @Test
-    void a_new_node_with_an_earlier_version_of_the_application_is_named_as_such() {
+    void adding_a_node_with_an_older_application_version_reports_the_version() {
         version = 2;
         startAll();
         PaxosNode<Long, Long> member = requireNonNull(nodes.get(1));
@@ -180,14 +180,14 @@ class JoiningOverTcpTest {
     }
 
     @Test
-    void a_start_that_finds_nobody_says_what_came_of_each_address() {
+    void a_join_that_reaches_no_seed_reports_the_error_for_each_address() {
         AtomicReference<Throwable> failure = new AtomicReference<>();
         Cluster.await(() -> {
             failure.set(catchThrowable(() -> builder(4)
                     .timing(TIMING.withCallDeadline(Duration.ofSeconds(1)))
                     .join(new Member(4, after[0]), before[0], before[1])
                     .start()));
-            // This is said of an address of which nothing has come yet, as when the transport's thread stood still.
+            // This text means that the connection attempt has no result yet, as when the transport's thread stalls.
             return !String.valueOf(failure.get()).contains(" does not answer");
         });
         assertThat(failure.get())

@@ -18,7 +18,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** All settings as they are by default: a leader proposes values until 8 MiB are in flight, and a promise reports all of them. */
+/**
+ * Uses the default settings, with which a leader has up to 8 MiB of values in flight. A promise must report all of
+ * them.
+ */
 @Timeout(300)
 class LargePromiseOverTcpTest {
 
@@ -68,7 +71,9 @@ class LargePromiseOverTcpTest {
 
     private static void await(BooleanSupplier what) {
         while (!what.getAsBoolean()) {
-            assertThat(Thread.interrupted()).as("waited too long").isFalse();
+            assertThat(Thread.interrupted())
+                    .as("timed out waiting for the condition")
+                    .isFalse();
             LockSupport.parkNanos(5_000_000);
         }
     }
@@ -91,11 +96,11 @@ class LargePromiseOverTcpTest {
         return leader.get();
     }
 
-    /** Makes all disks but the leader's so slow that nobody else can lead. {@return who still leads then} */
+    /** Blocks the disks of the followers, so that no other node can become leader. {@return the leader} */
     private int awaitLeaderAndHoldTheOthers() {
         while (true) {
             int leader = awaitLeader();
-            // so that its session is open before nothing is chosen any more
+            // Opens the leader's session while values can still be chosen.
             nodes[leader].propose(Bytes.wrap(new byte[1])).join();
             for (int id = 1; id <= 3; id++) {
                 if (id != leader) {
@@ -110,10 +115,10 @@ class LargePromiseOverTcpTest {
     }
 
     @Test
-    void two_of_three_elect_a_leader_whatever_was_in_flight_when_the_third_died() throws IOException {
+    void two_survivors_elect_a_leader_after_the_leader_dies_with_a_full_pipeline() throws IOException {
         startAll();
-        int dies = awaitLeaderAndHoldTheOthers(); // nothing is voted for before it dies
-        while (!sendValues(dies)) { // a busy machine has deposed it: begin anew
+        int dies = awaitLeaderAndHoldTheOthers(); // No follower votes until the leader has died.
+        while (!sendValues(dies)) { // The leader lost leadership on a busy machine, so start again.
             closeAll();
             startAll();
             dies = awaitLeaderAndHoldTheOthers();
@@ -136,11 +141,11 @@ class LargePromiseOverTcpTest {
                     .transport(NettyTransport.tcp())
                     .start();
         }
-        Cluster.awaitFounded(nodes[1], nodes[2], nodes[3]); // a founder whose disk is held before that never votes
+        Cluster.awaitFounded(nodes[1], nodes[2], nodes[3]); // A member whose disk is blocked earlier never votes.
     }
 
-    /** Has the leader send so many values that all members hold. {@return whether it led all the time} */
-    @SuppressWarnings("FutureReturnValueIgnored") // nothing is executed before the leader dies
+    /** Proposes all values and waits until every member holds them. {@return whether the node is still the leader} */
+    @SuppressWarnings("FutureReturnValueIgnored") // No command is executed before the leader dies.
     private boolean sendValues(int leader) {
         for (int i = 1; i <= VALUES; i++) {
             nodes[leader].propose(Bytes.wrap(new byte[VALUE_BYTES]));

@@ -16,10 +16,10 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.slf4j.Logger;
 
-/** An application that does not bring a library is told which, before anything is written. */
+/** Checks that a missing dependency is reported by name before any data is written. */
 class LibrariesTest {
 
-    /** Starts a node where only some of the libraries are. */
+    /** Starts a node in a class loader that has only some of the dependencies. */
     static final class Application implements Callable<String> {
         @Override
         public String call() {
@@ -50,7 +50,7 @@ class LibrariesTest {
         }
     }
 
-    /** {@return the directory or jar that a class was read from, be it a part of a module or not} */
+    /** {@return the directory or JAR from which a class was loaded, whether or not it is in a module} */
     private static URL place(Class<?> type) {
         String file = type.getName().replace('.', '/') + ".class";
         String found = String.valueOf(type.getResource("/" + file));
@@ -64,7 +64,7 @@ class LibrariesTest {
     @Test
     void a_library_that_is_missing_is_named_before_the_storage_is_formatted() throws Exception {
         Class<?> protocolBuffers =
-                Class.forName("com.google.protobuf.CodedInputStream"); // the tests' module does not read it
+                Class.forName("com.google.protobuf.CodedInputStream"); // The test module does not read protobuf.
         assertThat(startWith(Logger.class))
                 .startsWith("node 1 cannot start: the library needs Protocol Buffers 4.")
                 .contains("com.google.protobuf:protobuf-java");

@@ -8,7 +8,7 @@ import java.io.IOException;
 import java.util.Objects;
 import java.util.function.Consumer;
 
-/** The transport for tests: its port is the node's number. */
+/** Runs the contract against the in-process transport, whose port is the node id. */
 class LocalTransportContractTest extends TransportContract {
 
     private final LocalNetwork network = new LocalNetwork(1);

@@ -22,12 +22,12 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Nodes whose snapshot is damaged, or cannot be read for a while. */
+/** Tests nodes whose snapshot is corrupt or temporarily unreadable. */
 @Timeout(120)
 class LostSnapshotsTest extends SummingNodes {
 
     @Test
-    void a_node_whose_snapshot_is_damaged_gets_back_from_the_others_what_its_log_does_not_hold_any_more() {
+    void a_node_with_a_corrupt_snapshot_fetches_the_trimmed_slots_from_its_peers() {
         Retention keepsAll = ON_DEMAND.withKeepBytes(1 << 30);
         for (int id = 1; id <= 3; id++) {
             start(id, 3, id == 3 ? ON_DEMAND : keepsAll);
@@ -49,8 +49,7 @@ class LostSnapshotsTest extends SummingNodes {
     }
 
     @Test
-    void a_node_whose_newest_snapshot_is_damaged_begins_with_the_older_one_and_gets_the_rest_from_the_others()
-            throws IOException {
+    void a_node_whose_newest_snapshot_is_corrupt_restores_an_older_one_and_fetches_the_rest() throws IOException {
         Retention keepsAll = ON_DEMAND.withKeepBytes(1 << 30);
         for (int id = 1; id <= 3; id++) {
             start(id, 3, id == 3 ? ON_DEMAND : keepsAll);
@@ -60,7 +59,8 @@ class LostSnapshotsTest extends SummingNodes {
         }
         long older = node(3).snapshot().join();
         SnapshotStore store = disks[3].snapshots();
-        try (SnapshotStore.Reader reader = store.open(Objects.requireNonNull(store.latest(1)))) { // so it stays
+        // The open reader prevents deletion.
+        try (SnapshotStore.Reader reader = store.open(Objects.requireNonNull(store.latest(1)))) {
             assertThat(reader).isNotNull();
             for (int i = 0; i < 20; i++) {
                 propose(node(3), 1);
@@ -75,17 +75,18 @@ class LostSnapshotsTest extends SummingNodes {
             assertThat(sums[3].restored).isEqualTo(1);
             assertThat(again.status().snapshot().slot()).isGreaterThanOrEqualTo(older);
             await(() -> sums[3].sum == 40 && !again.status().log().rebuilding());
-            assertThat(sums[3].applied).as("what lies behind the older one").isEqualTo(20);
-            await(() -> again.status().snapshot().slot() >= newer); // it takes one at once
-            await(() -> !taken.isEmpty()); // the status tells of it before the listener is told
+            assertThat(sums[3].applied)
+                    .as("the commands after the older snapshot")
+                    .isEqualTo(20);
+            await(() -> again.status().snapshot().slot() >= newer); // It takes a new snapshot immediately.
+            await(() -> !taken.isEmpty()); // The status changes before the listener is notified.
             assertThat(taken).hasSize(1);
         }
     }
 
-    /** A member's snapshot may be durable, and what the journal says before it is installed be lost. */
+    /** A received snapshot may be durable while the journal records from before its installation are lost. */
     @Test
-    void a_snapshot_that_goes_beyond_the_journal_is_written_into_it_at_the_start_and_no_more_at_the_next()
-            throws IOException {
+    void a_snapshot_ahead_of_the_journal_is_recorded_in_the_journal_only_at_the_first_start() throws IOException {
         for (int id = 1; id <= 3; id++) {
             start(id, 3, ON_DEMAND);
         }
@@ -102,8 +103,8 @@ class LostSnapshotsTest extends SummingNodes {
         List<Long> installed = new CopyOnWriteArrayList<>();
         start(3, 3, ON_DEMAND, telling(disks[3], installed, () -> store(disks[3], slot, content)));
         assertThat(sums[3].sum).isGreaterThanOrEqualTo(21);
-        await(() -> disks[3].trimmedUpTo(1) == slot); // or the next life would, and say it again
-        assertThat(installed).as("at the start, and behind what it trims").containsExactly(slot, slot);
+        await(() -> disks[3].trimmedUpTo(1) == slot); // Otherwise the next run would trim and record it again.
+        assertThat(installed).as("recorded at startup and again for the trim").containsExactly(slot, slot);
         assertThat(propose(node(3), 1)).isEqualTo(22);
         await(() -> sums[3].sum == 22);
         nodes[3].close();
@@ -122,7 +123,7 @@ class LostSnapshotsTest extends SummingNodes {
         }
     }
 
-    /** A storage to which something happens when it was opened, and that tells which snapshots its journal is told of. */
+    /** Wraps a storage to run an action after it is opened, and to collect the slots of its Installed records. */
     private DurableStorage telling(MemoryStorage disk, List<Long> installed, Runnable opened) {
         return (DurableStorage) Proxy.newProxyInstance(
                 getClass().getClassLoader(), new Class<?>[] {DurableStorage.class}, (proxy, method, arguments) -> {
@@ -146,7 +147,7 @@ class LostSnapshotsTest extends SummingNodes {
         return Bytes.wrap(both);
     }
 
-    /** Three nodes with a snapshot each, of which nobody's journal holds what is in it. {@return its slot at node 3} */
+    /** Starts three nodes that each take a snapshot and trim the journal. {@return the snapshot slot of node 3} */
     private long threeThatKeepSnapshotsOnly() {
         for (int id = 1; id <= 3; id++) {
             start(id, 3, ON_DEMAND);
@@ -164,13 +165,13 @@ class LostSnapshotsTest extends SummingNodes {
     }
 
     @Test
-    void a_node_that_cannot_read_its_snapshot_at_a_start_restores_it_as_soon_as_it_can() {
+    void a_node_that_cannot_read_its_snapshot_at_startup_restores_it_once_it_is_readable() {
         long slot = threeThatKeepSnapshotsOnly();
         for (int id = 1; id <= 3; id++) {
             crash(id);
         }
         disks[3].failSnapshotReads("input/output error");
-        PaxosNode<Long, Long> again = start(3, 3, ON_DEMAND); // alone: nobody else can help
+        PaxosNode<Long, Long> again = start(3, 3, ON_DEMAND); // No peer is running that could send a snapshot.
         assertThat(again.status().log().rebuilding()).isTrue();
         assertThat(again.status().snapshot().slot()).isZero();
         assertThatThrownBy(() -> again.snapshot().join()).hasMessageContaining("executed slot " + slot);
@@ -184,7 +185,7 @@ class LostSnapshotsTest extends SummingNodes {
     }
 
     @Test
-    void a_single_node_that_cannot_read_its_snapshot_starts_when_it_can() {
+    void a_single_node_does_not_start_until_its_snapshot_is_readable() {
         PaxosNode<Long, Long> node = start(1, 1, ON_DEMAND);
         propose(node, 1);
         long slot = node.snapshot().join();
@@ -201,12 +202,13 @@ class LostSnapshotsTest extends SummingNodes {
     }
 
     @Test
-    void a_single_node_that_can_read_only_an_older_snapshot_starts_when_it_can_read_the_newest() throws IOException {
+    void a_single_node_does_not_start_from_an_older_snapshot_while_the_newest_is_unreadable() throws IOException {
         PaxosNode<Long, Long> node = start(1, 1, ON_DEMAND);
         propose(node, 1);
         node.snapshot().join();
         SnapshotStore store = disks[1].snapshots();
-        try (SnapshotStore.Reader reader = store.open(Objects.requireNonNull(store.latest(1)))) { // so it stays
+        // The open reader prevents deletion.
+        try (SnapshotStore.Reader reader = store.open(Objects.requireNonNull(store.latest(1)))) {
             assertThat(reader).isNotNull();
             propose(node, 1);
             long newer = node.snapshot().join();

@@ -77,7 +77,7 @@ class MembersTest {
         MembershipChange change = cluster.node(other).members().replace(dead, 4);
         assertThat(get(change.future())).containsExactlyInAnyOrder(leader, other, 4);
         assertThat(change.progress().stage()).isEqualTo(MembershipChange.Stage.SETTLED);
-        cluster.crash(leader); // the new member's vote counts
+        cluster.crash(leader); // The quorum now depends on the new member's vote.
         assertThat(get(cluster.node(4).propose(2L))).isEqualTo(7);
         assertThat(get(cluster.node(4).read(Consistency.LINEARIZABLE, () -> cluster.counter(4).sum)))
                 .isEqualTo(7);
@@ -85,7 +85,7 @@ class MembersTest {
     }
 
     @Test
-    void whoever_is_removed_stops_and_says_why() throws Exception {
+    void a_removed_member_stops_with_the_reason() throws Exception {
         cluster.startAll();
         int leader = cluster.awaitLeader();
         join(4, "local:1", "local:2");
@@ -109,7 +109,7 @@ class MembersTest {
         get(cluster.node(leader).members().add(4).future());
         get(cluster.node(4).propose(1L));
         long slot = get(cluster.node(4).snapshot());
-        // A journal says how far the log is chosen only with its next vote, and any member may lag.
+        // The journal records the chosen prefix only with the next vote, and any member may lag.
         Cluster.await(() -> cluster.nodes.values().stream()
                 .allMatch(node -> node.status().log().executedSlot() >= slot));
         Bookmark last = new Bookmark();
@@ -129,12 +129,13 @@ class MembersTest {
     }
 
     @Test
-    void what_cannot_be_is_said_at_once() throws Exception {
+    void an_impossible_or_cancelled_change_fails_with_the_reason() throws Exception {
         SteadyLeader.start(cluster);
         assertThatThrownBy(() -> get(cluster.node(1).members().remove(9).future()))
                 .hasCauseInstanceOf(PaxosException.NotExecuted.class)
                 .hasMessageContaining("node 9 is no member");
-        // A loop that stands still before the deadline cannot ask, or cannot withdraw, and rightly says something else.
+        // If the event loop stalls before the deadline, it cannot send or withdraw the request, and reports another
+        // error.
         Cluster.await(() -> cluster.node(1)
                 .members()
                 .withDeadline(Duration.ofSeconds(2))
@@ -150,7 +151,7 @@ class MembersTest {
     }
 
     @Test
-    void a_taken_id_is_refused_and_a_free_one_named() {
+    void joining_with_a_used_id_is_rejected_and_suggests_a_free_id() {
         cluster.startAll();
         cluster.disks.put(8, new MemoryStorage());
         assertThatThrownBy(() -> PaxosNode.builder(new Cluster.Counter(), Codec.int64(), Codec.int64())
@@ -163,9 +164,8 @@ class MembersTest {
                 .hasMessageContaining("Take 4");
     }
 
-    /** The founding command on an empty directory would found the cluster once more, beside the other members. */
     @Test
-    void a_new_node_with_a_full_disk_takes_nobodys_place_until_it_has_room() throws Exception {
+    void a_new_node_with_a_full_disk_replaces_a_member_only_after_space_is_freed() throws Exception {
         cluster.startAll();
         int leader = cluster.awaitLeader();
         int good = cluster.follower(leader);
@@ -182,7 +182,7 @@ class MembersTest {
     }
 
     @Test
-    void nobody_leaves_while_the_disks_of_those_who_stay_are_full() throws Exception {
+    void a_member_is_not_removed_while_the_remaining_quorum_needs_a_full_disk() throws Exception {
         CompletableFuture<DiskSpace> noticed = new CompletableFuture<>();
         cluster.listener = new NodeListener() {
             @Override
@@ -196,7 +196,8 @@ class MembersTest {
         int good = 6 - leader - full;
         cluster.disk(full).pretend(new DiskSpace(DiskSpace.Level.FULL, 1_000));
         assertThat(get(noticed).isFull()).isTrue();
-        MembershipChange change = cluster.node(full).members().remove(good); // the leader hears of the disk first
+        // The leader learns of the full disk first.
+        MembershipChange change = cluster.node(full).members().remove(good);
         Cluster.await(() -> change.progress().why().contains("the disk of node " + full + " is nearly full"));
         assertThat(get(cluster.node(leader).propose(5L))).isEqualTo(5);
         cluster.disk(full).pretend(DiskSpace.PLENTY);
@@ -204,7 +205,7 @@ class MembersTest {
     }
 
     @Test
-    void who_has_founded_alone_grows_once_it_is_started_by_joining() throws Exception {
+    void a_single_member_cluster_can_grow_only_after_its_member_is_restarted_with_join() throws Exception {
         try (Cluster alone = new Cluster(1).startAll()) {
             MembershipChange change = alone.node(1).members().add(2);
             Cluster.await(

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Whole nodes over files: how much they hold, and for how long. */
+/** Tests how much memory nodes with file storage retain, and for how long. */
 @Timeout(180)
 class MemoryTest {
 
@@ -39,7 +39,7 @@ class MemoryTest {
     private final List<PaxosNode<Bytes, Bytes>> nodes = new ArrayList<>();
     private final Queue<WeakReference<byte[]>> executed = new ConcurrentLinkedQueue<>();
 
-    /** Keeps nothing, answers with a part of the command, and watches what it was given and what it answered. */
+    /** Keeps no state and returns a slice of the command. It tracks each command's array with a weak reference. */
     private final class Forgetful implements StateMachine<Bytes, Bytes> {
         @Override
         public Bytes apply(Context at, Bytes command) {
@@ -72,7 +72,7 @@ class MemoryTest {
         nodes.forEach(PaxosNode::close);
     }
 
-    /** Watches the bytes of a few commands, proposed and executed everywhere. */
+    /** Proposes commands, tracks their arrays with weak references, and waits until all members have executed them. */
     private void executeEverywhere(int commands) {
         int before = executed.size();
         for (int i = 0; i < commands; i++) {
@@ -84,7 +84,7 @@ class MemoryTest {
     }
 
     @Test
-    void what_every_member_has_executed_and_answered_is_not_reachable_in_any() {
+    void commands_that_all_members_have_executed_can_be_garbage_collected() {
         for (int id = 1; id <= 3; id++) {
             start(id, Limits.defaults());
         }
@@ -98,7 +98,7 @@ class MemoryTest {
     }
 
     @Test
-    void a_node_holds_no_more_than_it_may_though_a_member_is_away() {
+    void a_node_stays_within_its_memory_limit_while_a_member_is_offline() {
         Limits small = Limits.defaults()
                 .withBatchBytes(16 << 10)
                 .withValueBytes(64 << 10)
@@ -107,7 +107,7 @@ class MemoryTest {
         for (int id = 1; id <= 3; id++) {
             start(id, small);
         }
-        executeEverywhere(1); // or the founders would be waited for
+        executeEverywhere(1); // Completes the bootstrap before a member stops.
         nodes.remove(2).close();
         long most = 0;
         ArrayDeque<CompletableFuture<Bytes>> open = new ArrayDeque<>();

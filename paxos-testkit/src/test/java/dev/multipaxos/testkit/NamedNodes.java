@@ -21,7 +21,7 @@ import java.util.stream.Stream;
 /** Starts nodes over TCP on named data directories, so that a test can mix up directories, stores and clusters. */
 final class NamedNodes implements AutoCloseable {
 
-    /** The most slots that a node reads ahead of its state machine. */
+    /** The maximum number of slots that a node reads ahead of its state machine. */
     static final int RING = 32;
 
     private final Path root;

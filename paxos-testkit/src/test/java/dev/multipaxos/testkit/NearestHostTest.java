@@ -32,7 +32,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Reads on the nearest host, with threads, files and sockets. A query answers with the host on which it has run. */
+/** Tests reads from the nearest host, with real threads, files and sockets. A query returns the id of its host. */
 class NearestHostTest {
 
     private static final Duration NEVER = Duration.ofHours(1);
@@ -40,13 +40,13 @@ class NearestHostTest {
     private final Hosts hosts;
     private final Map<Integer, GroupType<Counter, Long, Long>> types = new HashMap<>();
 
-    /** These are never first to say where a group is. They do answer a call that is sent to them. */
+    /** These hosts do not respond to group lookups, so they are never the nearest. They still respond to requests. */
     private volatile Set<Integer> far = Set.of();
 
-    /** No answer to a call comes from these. They do say where a group is, unless they are far too. */
+    /** These hosts do not respond to requests. They still respond to group lookups, unless they are also far. */
     private volatile Set<Integer> mute = Set.of();
 
-    /** These answer from slot 0, as a host does to which a group is moving. */
+    /** These hosts respond to queries from slot 0, like a host to which a group is moving. */
     private volatile Set<Integer> empty = Set.of();
 
     NearestHostTest(@TempDir Path directory) {
@@ -111,7 +111,7 @@ class NearestHostTest {
         return hosts.get(1).create(type, "alice", replicas).join();
     }
 
-    /** Starts three hosts with a group on all of them, which host 1 leads. */
+    /** Starts three hosts and creates a group on all of them, with host 1 as its leader. */
     private void found() {
         start(1, 2, 3);
         var group = create(3);
@@ -138,7 +138,7 @@ class NearestHostTest {
     }
 
     @Test
-    void reads_go_to_the_host_that_answers_first_and_other_calls_to_the_leader() {
+    void nearest_reads_go_to_the_host_that_responds_first_and_other_requests_to_the_leader() {
         found();
         far = Set.of(1, 2);
         try (HostClient client = through(3).start()) {
@@ -155,7 +155,7 @@ class NearestHostTest {
     }
 
     @Test
-    void reads_go_on_when_their_host_dies_and_without_a_majority() {
+    void nearest_reads_continue_after_their_host_stops_and_without_a_majority() {
         found();
         far = Set.of(2, 3);
         try (HostClient client = through(1).retryInterval(NEVER).start()) {
@@ -184,7 +184,7 @@ class NearestHostTest {
     }
 
     @Test
-    void a_host_that_wins_every_race_and_answers_no_read_is_left_out() {
+    void a_host_that_responds_first_to_lookups_but_never_to_reads_is_skipped() {
         found();
         far = Set.of(1, 2);
         try (HostClient client = through(3).start()) {
@@ -197,7 +197,7 @@ class NearestHostTest {
     }
 
     @Test
-    void a_read_leaves_a_silent_host_within_a_deadline_that_is_shorter_than_the_retry_interval() {
+    void a_read_fails_over_from_an_unresponsive_host_within_a_deadline_below_the_retry_interval() {
         found();
         far = Set.of(1, 3);
         try (HostClient client = through(2).retryInterval(NEVER).start()) {
@@ -214,7 +214,7 @@ class NearestHostTest {
     }
 
     @Test
-    void reads_follow_a_group_that_moves_and_an_idle_client_lets_it_rest() {
+    void reads_follow_a_group_that_moves_and_an_idle_client_lets_the_group_become_quiescent() {
         start(1, 2, 3);
         var group = create(1);
         try (HostClient client = through(1).start()) {
@@ -232,7 +232,7 @@ class NearestHostTest {
     }
 
     @Test
-    void a_host_that_has_executed_nothing_leaves_the_read_to_the_leader() {
+    void a_read_falls_back_to_the_leader_when_the_nearest_host_has_executed_no_slot() {
         found();
         far = Set.of(1, 2);
         try (HostClient client = through(3).start()) {
@@ -245,7 +245,7 @@ class NearestHostTest {
     }
 
     @Test
-    void reads_fail_while_there_is_no_such_group_and_find_a_later_one() {
+    void reads_fail_after_a_group_is_removed_and_succeed_after_it_is_recreated() {
         found();
         try (HostClient client = through(2).start()) {
             alice(client).readNearest(0L).join();
@@ -263,7 +263,7 @@ class NearestHostTest {
     }
 
     @Test
-    void reads_end_with_their_deadline_and_with_the_client() {
+    void reads_fail_at_their_deadline_and_when_the_client_is_closed() {
         CompletableFuture<Long> open;
         try (HostClient client = through(1).start()) {
             assertThatThrownBy(() -> alice(client).readNearest(0L, Duration.ZERO))
@@ -276,7 +276,7 @@ class NearestHostTest {
     }
 
     @Test
-    void founders_and_hosts_that_join_say_where_others_reach_them() {
+    void initial_and_joining_hosts_report_their_advertised_address() {
         hosts.start(1, 2);
         hosts.settings = host -> host.bind(hosts.address(5));
         hosts.start(3);

@@ -24,11 +24,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Those who measure a node hear what it does, and cannot hurt it. */
+/** Checks that a meter receives a node's events and cannot harm the node. */
 @Timeout(120)
 class NodeMeterTest {
 
-    /** Keeps what it is told, without the times. */
+    /** Records events without their durations. */
     private static final class Notes implements NodeMeter {
         private final List<String> told = new CopyOnWriteArrayList<>();
         private final AtomicLong commands = new AtomicLong();
@@ -80,12 +80,12 @@ class NodeMeterTest {
     }
 
     @Test
-    void a_meter_hears_of_the_calls_of_its_node_and_of_what_every_node_does_for_them() {
+    void a_meter_receives_the_requests_of_its_own_node_and_the_work_for_requests_of_any_node() {
         try (Cluster cluster = new Cluster(3).startAll()) {
             PaxosNode<Long, Long> node = cluster.node(cluster.awaitLeader());
             PaxosNode<Long, Long> other =
                     cluster.node(cluster.follower(node.status().node()));
-            node.propose(1L).join(); // it has a session
+            node.propose(1L).join(); // Opens the session.
             Notes notes = new Notes();
             Notes others = new Notes();
             node.addMeter(notes);
@@ -100,7 +100,7 @@ class NodeMeterTest {
             assertThat(others.told).isEmpty();
             assertThat(others.commands).hasPositiveValue();
             Cluster.await(
-                    () -> { // told when something is executed
+                    () -> { // Fsyncs are reported when a slot is executed.
                         node.propose(1L).join();
                         return others.forces.get() > 0;
                     });
@@ -108,7 +108,7 @@ class NodeMeterTest {
     }
 
     @Test
-    void a_meter_hears_why_a_call_was_refused_or_has_failed() {
+    void a_meter_receives_the_cause_of_each_rejected_or_failed_request() {
         Cluster cluster = new Cluster(1);
         cluster.limits = Limits.defaults().withPendingCalls(1);
         try (cluster) {
@@ -126,7 +126,7 @@ class NodeMeterTest {
             cluster.disk(1).hold();
             Duration deadline = Duration.ofMillis(200);
             Throwable late = catchThrowable(node.propose(1L, deadline)::join);
-            // Where the loop is not given the processor for so long, a call ends before it has left.
+            // If the event loop is not scheduled in time, the request times out before it is sent.
             while (late.getCause() instanceof PaxosException.Unavailable && deadline.compareTo(Cluster.LONG) < 0) {
                 expected.add("Unavailable");
                 deadline = deadline.multipliedBy(2);
@@ -145,13 +145,13 @@ class NodeMeterTest {
     }
 
     @Test
-    void a_meter_that_throws_and_interrupts_at_every_turn_changes_nothing(@TempDir Path directory) {
+    void a_meter_that_always_throws_and_interrupts_does_not_affect_the_node(@TempDir Path directory) {
         NodeMeter bad = (NodeMeter) Proxy.newProxyInstance(
                 NodeMeter.class.getClassLoader(), new Class<?>[] {NodeMeter.class}, (proxy, method, arguments) -> {
                     if (method.getDeclaringClass() == Object.class) {
-                        return "the bad meter"; // its text
+                        return "the bad meter"; // The result of toString().
                     }
-                    Thread.currentThread().interrupt(); // the next read or write would close its file
+                    Thread.currentThread().interrupt(); // The next read or write would close the file channel.
                     throw new StackOverflowError();
                 });
         try (Cluster cluster = new Cluster(1)) {
@@ -167,7 +167,7 @@ class NodeMeterTest {
     }
 
     @Test
-    void a_meter_that_does_not_come_back_holds_up_neither_the_disk_nor_the_end() {
+    void a_meter_that_blocks_stalls_neither_the_journal_nor_close() {
         CountDownLatch go = new CountDownLatch(1);
         try (Cluster cluster = new Cluster(3).startAll()) {
             PaxosNode<Long, Long> node = cluster.node(cluster.awaitLeader());
@@ -185,18 +185,18 @@ class NodeMeterTest {
             PaxosNode<Long, Long> other =
                     cluster.node(cluster.follower(node.status().node()));
             for (int i = 0; i < 10; i++) {
-                other.propose(1L).join(); // the held up node goes on to lead
+                other.propose(1L).join(); // The blocked node remains the leader.
             }
             node.close();
             assertThat(node.status().failure()).isNull();
-            go.countDown(); // and so the cluster's end need not wait again
+            go.countDown(); // Closing the cluster then need not wait again.
         } finally {
             go.countDown();
         }
     }
 
     @Test
-    void a_meter_that_was_taken_away_hears_no_more() {
+    void a_removed_meter_receives_no_more_events() {
         try (Cluster cluster = new Cluster(1).startAll()) {
             Notes notes = new Notes();
             cluster.node(1).addMeter(notes);
@@ -208,7 +208,7 @@ class NodeMeterTest {
     }
 
     @Test
-    void a_meter_hears_what_the_listener_does_and_before_it() {
+    void a_meter_receives_listener_events_before_the_listener() {
         List<String> told = new CopyOnWriteArrayList<>();
         CompletableFuture<Void> last = new CompletableFuture<>();
         Cluster cluster = new Cluster(1);

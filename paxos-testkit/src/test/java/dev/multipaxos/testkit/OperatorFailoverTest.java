@@ -104,7 +104,7 @@ class OperatorFailoverTest {
                 .array());
     }
 
-    /** Makes the first member that gets this task respond like this from then on. {@return its address} */
+    /** Makes the first member that receives the task always return the given response. {@return its address} */
     private AtomicReference<String> breakFirst(Task task, Operated response) {
         AtomicReference<String> broken = new AtomicReference<>("");
         fault = (address, request) -> request.task() == task
@@ -202,7 +202,7 @@ class OperatorFailoverTest {
     }
 
     @Test
-    void a_continuous_backup_leaves_a_stuck_member_and_a_dead_seed_and_reports_a_stall() throws Exception {
+    void a_continuous_backup_fails_over_from_a_stuck_member_and_a_dead_seed_and_reports_a_stall() throws Exception {
         AtomicReference<String> stuck = breakFirst(Task.LOG, new Operated(1, Status.OK, 1, 0, 0, Bytes.EMPTY));
         int follower = SteadyLeader.LEADER % 3 + 1;
         Set<String> events = ConcurrentHashMap.newKeySet();

@@ -11,11 +11,11 @@ import dev.multipaxos.operator.Operator;
 import dev.multipaxos.transport.netty.NettyTransport;
 import org.junit.jupiter.api.Test;
 
-/** An operator sees and does from outside what an application does inside. */
+/** Tests the remote administration of members through {@link Operator}. */
 class OperatorTest {
 
     @Test
-    void it_sees_members_has_snapshots_taken_and_another_one_lead() throws Exception {
+    void an_operator_reads_the_status_takes_a_snapshot_and_transfers_leadership() throws Exception {
         try (Service<Long, Long> service = Service.steady(Cluster.Counter::new, id -> Codec.int64(), Codec.int64());
                 Operator operator = Operator.start(NettyTransport.tcp())) {
             Bookmark written = new Bookmark();
@@ -45,7 +45,7 @@ class OperatorTest {
     }
 
     @Test
-    void a_member_that_is_not_there_is_named() throws Exception {
+    void the_error_for_an_unreachable_member_contains_its_address() throws Exception {
         try (Operator operator = Operator.start(NettyTransport.tcp())) {
             String nobody = "127.0.0.1:" + Ports.free(1)[0];
             assertThatThrownBy(() -> operator.status(nobody).join())

@@ -34,7 +34,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Whole nodes whose state machines have a store of their own. */
+/** Tests complete nodes whose state machines persist their state in their own store. */
 @Timeout(120)
 class OwnStoreTest {
 
@@ -42,10 +42,10 @@ class OwnStoreTest {
             Retention.defaults().withSnapshotEveryBytes(2_000).withKeepBytes(0).withUnprovedBytes(0);
     private static final int SLOTS_DURABLE_AT_ONCE = 7;
 
-    /** What a transaction leaves. */
+    /** The durable state of the store. */
     record Committed(long slot, long sum, Map<Bytes, Bytes> entries) {}
 
-    /** Adds; a crash takes back what is not durable yet. */
+    /** A durable counter. A crash discards the changes that are not committed yet. */
     static class Sum implements DurableStateMachine<Long, Long> {
         volatile Committed durable;
         private final Map<Bytes, Bytes> entries;
@@ -124,7 +124,7 @@ class OwnStoreTest {
     }
 
     @Test
-    void the_journal_goes_up_to_where_the_state_machine_is_durable_and_a_start_goes_on_there() {
+    void the_journal_is_trimmed_up_to_the_durable_slot_and_a_restart_resumes_there() {
         long sum = 0;
         for (int life = 1; life <= 4; life++) {
             try (PaxosNode<Long, Long> node = start()) {
@@ -134,9 +134,13 @@ class OwnStoreTest {
                 }
                 await(() -> disk.trimmedUpTo(1) > trimmed);
                 assertThat(disk.trimmedUpTo(1)).isLessThanOrEqualTo(machine.durableSlot());
-                assertThat(node.status().snapshot().slot()).as("none is needed").isZero();
+                assertThat(node.status().snapshot().slot())
+                        .as("no snapshot is needed")
+                        .isZero();
                 if (life == 4) {
-                    assertThat(node.snapshot().join()).as("on demand").isPositive();
+                    assertThat(node.snapshot().join())
+                            .as("a snapshot is taken on demand")
+                            .isPositive();
                 }
                 MemoryStorage left = disk.crash();
                 disk = left;
@@ -145,10 +149,9 @@ class OwnStoreTest {
         }
     }
 
-    /** Else the next start would execute what it is still at, and both would count. */
+    /** Otherwise the next start would execute the command that is still running, and apply it twice. */
     @Test
-    void the_storage_stays_locked_until_the_state_machine_has_ended_what_it_executes(@TempDir Path directory)
-            throws Exception {
+    void the_storage_stays_locked_until_a_running_apply_returns(@TempDir Path directory) throws Exception {
         CountDownLatch begun = new CountDownLatch(1);
         CountDownLatch go = new CountDownLatch(1);
         machine = new Sum(machine.durable) {
@@ -164,9 +167,9 @@ class OwnStoreTest {
         PaxosNode<Long, Long> node = start(FileStorage.at(directory));
         CompletableFuture<Long> call = node.propose(1L);
         begun.await();
-        node.close(); // does not wait for ever
+        node.close(); // The wait in close() is bounded.
         assertThat(call).isCompletedExceptionally();
-        machine = none(); // what the store holds by now
+        machine = none(); // The store is still empty.
         try {
             assertThatThrownBy(() -> start(FileStorage.at(directory)).close())
                     .isInstanceOf(PaxosException.StartFailed.class)
@@ -177,7 +180,7 @@ class OwnStoreTest {
     }
 
     @Test
-    void a_store_that_is_older_than_the_journal_was_trimmed_to_is_not_gone_on_with() {
+    void a_node_does_not_start_with_a_store_that_is_older_than_the_trimmed_journal() {
         try (PaxosNode<Long, Long> node = start()) {
             for (int i = 0; i < 60; i++) {
                 node.propose(1L, LONG).join();
@@ -192,7 +195,7 @@ class OwnStoreTest {
     }
 
     @Test
-    void a_snapshot_on_trial_does_not_take_the_place_of_a_store_behind_which_the_log_is_whole() {
+    void an_unverified_snapshot_is_not_installed_when_the_log_after_the_store_is_complete() {
         for (int life = 0; life < 2; life++) {
             try (PaxosNode<Long, Long> node = PaxosNode.builder(machine, Codec.int64(), Codec.int64())
                     .member(1, Membership.of("1=local:1"))
@@ -211,9 +214,9 @@ class OwnStoreTest {
         }
     }
 
-    /** None was taken before: a member with a store of its own has no need of one. */
+    /** The snapshot is taken on demand, because a member with its own store needs no periodic snapshots. */
     @Test
-    void a_member_that_was_away_until_the_others_had_trimmed_is_sent_a_snapshot() {
+    void a_member_that_was_offline_until_the_others_trimmed_their_logs_receives_a_snapshot() {
         Membership members = Membership.of("1=local:1", "2=local:2", "3=local:3");
         MemoryStorage[] disks = {new MemoryStorage(), new MemoryStorage(), new MemoryStorage()};
         try (PaxosNode<Long, Long> one = start(1, members, none(), disks[0]);
@@ -233,7 +236,7 @@ class OwnStoreTest {
             try (PaxosNode<Long, Long> again = start(3, members, back, left)) {
                 await(() -> again.status().log().executedSlot() >= slot);
                 assertThat(back.durable.sum())
-                        .as("an installed snapshot is durable at once")
+                        .as("an installed snapshot is durable immediately")
                         .isGreaterThan(50);
                 assertThat(again.propose(1L, LONG).join()).isEqualTo(102);
             }
@@ -242,7 +245,7 @@ class OwnStoreTest {
     }
 
     @Test
-    void a_store_that_is_lost_comes_back_from_the_other_members() {
+    void a_lost_store_is_rebuilt_from_the_other_members() {
         Membership members = Membership.of("1=local:1", "2=local:2", "3=local:3");
         MemoryStorage[] disks = {new MemoryStorage(), new MemoryStorage(), new MemoryStorage()};
         try (PaxosNode<Long, Long> one = start(1, members, none(), disks[0]);
@@ -266,7 +269,7 @@ class OwnStoreTest {
     }
 
     @Test
-    void a_store_that_may_be_lost_is_as_good_as_a_new_one_where_the_log_has_everything() {
+    void a_lost_store_is_treated_as_empty_when_the_log_is_complete() {
         machine = lost();
         try (PaxosNode<Long, Long> node = start()) {
             assertThat(node.propose(1L, LONG).join()).isEqualTo(1);
@@ -282,9 +285,9 @@ class OwnStoreTest {
         };
     }
 
-    /** A snapshot that an operator asked for stands for the log that was trimmed under it: the store itself has not got so far. */
+    /** A snapshot that an operator requested lets the node trim the log beyond the durable slot of the store. */
     @Test
-    void what_a_damaged_snapshot_stood_for_comes_from_the_others_to_a_store_that_was_behind_it() {
+    void a_store_that_lags_behind_a_corrupt_snapshot_catches_up_from_the_other_members() {
         Membership members = Membership.of("1=local:1", "2=local:2", "3=local:3");
         MemoryStorage[] disks = {new MemoryStorage(), new MemoryStorage(), new MemoryStorage()};
         List<PaxosNode<Long, Long>> nodes = new ArrayList<>();
@@ -297,7 +300,7 @@ class OwnStoreTest {
             PaxosNode<Long, Long> three = nodes.get(2);
             long slot = 0;
             long sum = 0;
-            while (slot == 0 || slot <= sums[2].durableSlot()) { // until it is none that the store cannot lose
+            while (slot == 0 || slot <= sums[2].durableSlot()) { // Repeats until the snapshot is ahead of the store.
                 assertThat(three.propose(1L, LONG).join()).isEqualTo(++sum);
                 slot = three.snapshot().join();
             }
@@ -330,7 +333,7 @@ class OwnStoreTest {
                 .storage(storage)
                 .transport(network.transport(id))
                 .retention(SMALL)
-                .limits(Limits.defaults().withAlpha(4).withRing(8)) // whoever is away is not served from memory
+                .limits(Limits.defaults().withAlpha(4).withRing(8)) // A lagging member cannot be served from memory.
                 .start();
     }
 }

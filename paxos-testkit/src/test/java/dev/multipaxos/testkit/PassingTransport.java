@@ -4,14 +4,14 @@ import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.spi.Transport;
 import java.io.IOException;
 
-/** Passes everything on to another transport; for tests that change or overhear something. */
+/** Forwards all calls to another transport. Tests subclass it to modify or observe some of them. */
 public class PassingTransport implements Transport {
     protected final Transport under;
 
     /**
-     * Stands before a transport.
+     * Wraps a transport.
      *
-     * @param under the transport
+     * @param under the transport to forward to
      */
     public PassingTransport(Transport under) {
         this.under = under;

@@ -31,7 +31,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Hosts as applications use them, with threads, files and sockets. */
+/** Tests hosts through the public API, with real threads, files and sockets. */
 class PaxosHostTest {
 
     private final Hosts hosts;
@@ -53,7 +53,7 @@ class PaxosHostTest {
     }
 
     @Test
-    void groups_have_states_of_their_own_rest_and_are_there_after_a_restart_of_all() {
+    void groups_have_separate_states_become_quiescent_and_survive_a_restart_of_all_hosts() {
         hosts.start(1, 2, 3);
         hosts.createCounters(200);
         assertSums(2, 200);
@@ -81,7 +81,7 @@ class PaxosHostTest {
     }
 
     @Test
-    void a_new_host_gets_its_share_and_a_living_one_retires_itself() {
+    void a_new_host_gets_its_share_of_groups_and_a_running_host_can_retire_itself() {
         hosts.start(1, 2, 3);
         hosts.createCounters(20);
         hosts.start(4);
@@ -97,7 +97,7 @@ class PaxosHostTest {
     }
 
     @Test
-    void a_group_moves_away_and_comes_back() {
+    void a_group_can_move_off_a_host_and_back() {
         hosts.start(1, 2, 3);
         hosts.createCounters(8);
         hosts.start(4);
@@ -116,7 +116,7 @@ class PaxosHostTest {
     }
 
     @Test
-    void a_group_that_a_host_gets_anew_does_not_take_up_the_session_that_it_had_there() {
+    void a_replica_that_is_recreated_on_its_host_does_not_reuse_its_old_session() {
         hosts.start(1, 2, 3);
         PaxosGroup<Counter, Long, Long> group =
                 hosts.get(1).create(COUNTER, "renewed").join();
@@ -132,7 +132,7 @@ class PaxosHostTest {
     }
 
     @Test
-    void a_group_that_was_removed_begins_empty_under_its_name_also_on_a_host_that_was_away() {
+    void a_recreated_group_starts_empty_even_on_a_host_that_missed_the_removal() {
         hosts.start(1, 2, 3);
         hosts.createCounters(3);
         assertSums(3, 3);
@@ -174,7 +174,7 @@ class PaxosHostTest {
     }
 
     @Test
-    void a_host_does_not_delete_a_group_that_the_others_cannot_give_back() {
+    void a_host_does_not_delete_a_replica_that_the_other_hosts_cannot_rebuild() {
         hosts.start(1, 2, 3);
         hosts.createCounters(2);
         hosts.stop(3);
@@ -185,7 +185,7 @@ class PaxosHostTest {
     }
 
     @Test
-    void a_group_is_also_created_on_a_host_that_has_only_just_joined_a_single_one() {
+    void a_new_group_is_also_placed_on_a_host_that_has_just_joined_a_single_host() {
         hosts.settings = host -> host.member(1, Membership.of("1=" + hosts.address(1)));
         hosts.start(1);
         hosts.createCounters(1);
@@ -203,7 +203,7 @@ class PaxosHostTest {
     }
 
     @Test
-    void a_state_machine_that_hangs_is_named_and_holds_up_no_other_group() {
+    void a_hung_state_machine_is_reported_and_blocks_no_other_group() {
         hosts.start(1, 2, 3);
         hosts.createCounters(5);
         CompletableFuture<Long> released = new CompletableFuture<>();
@@ -227,7 +227,7 @@ class PaxosHostTest {
     }
 
     @Test
-    void a_factory_that_returns_one_state_machine_twice_is_told_so() {
+    void a_factory_that_returns_the_same_state_machine_twice_is_rejected() {
         Counter shared = new Counter();
         GroupType<Counter, Long, Long> type = GroupType.of("shared", name -> shared, Codec.int64(), Codec.int64());
         hosts.settings =
@@ -240,10 +240,10 @@ class PaxosHostTest {
     }
 
     @Test
-    void a_start_is_refused_without_the_type_of_a_group_and_on_the_directory_of_a_node() {
+    void a_start_fails_if_a_group_type_is_missing_or_node_and_host_directories_are_confused() {
         hosts.start(1, 2, 3);
         hosts.createCounters(1);
-        hosts.get(1).create(COUNTER, "later").join(); // its slot makes the mark behind the first one durable
+        hosts.get(1).create(COUNTER, "later").join(); // Its slot makes the chosen mark of the first group durable.
         await(() -> hosts.get(1).status().resting() == 2);
         hosts.stop(1, 2, 3);
         GroupType<Counter, Long, Long> other =
@@ -270,7 +270,7 @@ class PaxosHostTest {
     }
 
     @Test
-    void all_mistakes_of_a_configuration_are_named_at_once() {
+    void all_configuration_errors_are_reported_together() {
         assertThatThrownBy(() -> PaxosHost.builder()
                         .timing(Timing.defaults().withLease(Duration.ofMillis(200)))
                         .start())

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Member 2 is to lead, and member 3 if that cannot. */
+/** Tests leader priorities. Member 2 has the highest priority, followed by member 3. */
 @Timeout(120)
 class PriorityTest {
 
@@ -44,7 +44,7 @@ class PriorityTest {
     }
 
     @Test
-    void whoever_has_the_highest_priority_leads_if_it_can_and_no_call_fails() {
+    void the_available_member_with_the_highest_priority_leads_and_no_request_fails() {
         start(1, -5);
         start(2, 7);
         start(3, 1);
@@ -70,7 +70,7 @@ class PriorityTest {
         assertThat(failed).isFalse();
         cluster.crash(2);
         awaitLeader(3);
-        start(2, 0); // in another life it may be otherwise
+        start(2, 0); // The priority may change at a restart.
         assertThat(cluster.node(2).propose(0L).join()).isPositive();
         awaitLeader(3);
     }

@@ -12,7 +12,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-/** Three members and clients over TCP, whose calls end in all ways; {@code LeftoversTest} runs it. */
+/**
+ * Runs three members and clients over TCP, with requests that succeed, fail and time out. {@code LeftoversTest} runs
+ * this class.
+ */
 final class QuietService {
 
     private static final class Failing extends Counter {
@@ -27,7 +30,7 @@ final class QuietService {
 
     private static final int CALLS = 300;
 
-    void everything_is_given_back() throws IOException {
+    void all_resources_are_released() throws IOException {
         try (Service<Long, Long> service = new Service<>(Failing::new, id -> Codec.int64(), Codec.int64())) {
             work(service);
             service.without(1, () -> {});
@@ -40,7 +43,7 @@ final class QuietService {
         }
     }
 
-    /** Some calls are answered, some fail, and some are too late. */
+    /** Sends requests of which some succeed, some fail and some time out. */
     private static void work(Service<Long, Long> service) {
         List<CompletableFuture<?>> calls = new ArrayList<>();
         try (PaxosClient<Long, Long> passing = service.newClient()) {
@@ -53,7 +56,7 @@ final class QuietService {
                 calls.add(service.client.read(Consistency.LINEARIZABLE, i % 7 == 0 ? 1L : 0L, deadline));
                 calls.add(node.reader(Failing.class).read(Consistency.LINEARIZABLE, counter -> counter.sum, deadline));
             }
-        } // which ends what it still waits for
+        } // Closing the client fails its pending requests.
         for (CompletableFuture<?> call : calls) {
             call.handle((answer, thrown) -> answer).join();
         }

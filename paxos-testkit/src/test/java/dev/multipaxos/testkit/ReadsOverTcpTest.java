@@ -12,7 +12,7 @@ import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** A client reads from whichever member is near, and never what is too old. */
+/** Checks that a client reads from the nearest member and never violates the requested freshness. */
 class ReadsOverTcpTest {
 
     private static Service<Long, Long> service() throws IOException {
@@ -20,7 +20,7 @@ class ReadsOverTcpTest {
     }
 
     @Test
-    void a_client_sees_its_own_writes_and_those_that_others_were_told_of() throws Exception {
+    void a_client_sees_its_own_writes_and_the_acknowledged_writes_of_other_clients() throws Exception {
         try (Service<Long, Long> service = service();
                 PaxosClient<Long, Long> other = service.newClient()) {
             Bookmark seen = new Bookmark();
@@ -41,7 +41,7 @@ class ReadsOverTcpTest {
     }
 
     @Test
-    void reads_move_on_when_the_member_that_answered_them_stops() throws Exception {
+    void reads_fail_over_when_their_member_stops() throws Exception {
         try (Service<Long, Long> service = service()) {
             Bookmark seen = new Bookmark();
             service.client.propose(7L, seen).join();

@@ -10,7 +10,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.SplittableRandom;
 
-/** A {@link FaultyRelay} before each of three members: whatever reaches one, from the others or from clients, passes it. */
+/** One {@link FaultyRelay} in front of each of three members. All traffic to a member passes through its relay. */
 final class Relays implements AutoCloseable {
 
     static final int SIZE = 3;
@@ -28,7 +28,7 @@ final class Relays implements AutoCloseable {
         }
     }
 
-    /** {@return the members, by the addresses at which others reach them} */
+    /** {@return the members, with the addresses of their relays} */
     Membership membership() {
         List<String> members = new ArrayList<>();
         for (int i = 0; i < SIZE; i++) {
@@ -37,7 +37,7 @@ final class Relays implements AutoCloseable {
         return Membership.of(members.toArray(String[]::new));
     }
 
-    /** {@return where a member listens itself} */
+    /** {@return the address that a member binds} */
     String port(int id) {
         return ports.get(id - 1);
     }
@@ -61,7 +61,7 @@ final class Relays implements AutoCloseable {
         relays.forEach(FaultyRelay::heal);
     }
 
-    /** Nobody reaches that member for a moment. */
+    /** Resets all connections to a member. */
     void cut(int id) {
         relays.get(id - 1).cut();
     }
