@@ -1,12 +1,12 @@
 ------------------------------ MODULE Members ------------------------------
-(* Who is meant by a member: node ids, the stores behind them, and what a     *)
-(* node knows of changes (docs/internals/membership.md).  The log is          *)
-(* that of MultiPaxosReconfig, without clearing and watermark.  Besides:      *)
-(*  - 31 and 32 are two stores of node 3: a wiped disk, a twin, a wrong path. *)
-(*    Both run, answer everybody, and use the same ballots.                   *)
-(*  - The register is what the chosen prefix says of members, void changes    *)
-(*    left out.                                                               *)
-(*  - A store that was released may be wiped, and says nothing more.          *)
+(* Member identity: node ids, their stores (data directories), and a node's knowledge of      *)
+(* membership changes (docs/internals/membership.md). The log is that of MultiPaxosReconfig,  *)
+(* without clearing and the watermark. In addition:                                           *)
+(*  - 31 and 32 are two stores of node 3, as after a wiped disk, a duplicate process or a     *)
+(*    wrong path. Both run, respond to all nodes, and use the same ballots.                   *)
+(*  - The register is the membership according to the chosen (committed) prefix. It ignores   *)
+(*    invalid changes.                                                                        *)
+(*  - A released store may be wiped, and then sends no more messages.                         *)
 EXTENDS Naturals, FiniteSets
 
 CONSTANTS
@@ -16,12 +16,12 @@ CONSTANTS
   Changers,       \* proposers that may propose a change
   WipeOn,
   \* --- switches: TRUE is the design ---
-  NamedByLog,     \* the log names the store that counts, not who came first
-  KeepsStore,     \* a change that gives a member another store is void
-  NeverReturns,   \* so is one that brings a removed id back
-  OnlyNamedLead,  \* who campaigns has read its own store in the register
-  KnowsChanges,   \* nobody campaigns whose prefix hides a change from it
-  HeldFirst       \* released when a quorum of the new members holds the log
+  NamedByLog,     \* the store named in the log counts, not the first store to connect
+  KeepsStore,     \* a change that gives a member a different store is ignored
+  NeverReturns,   \* a change that adds a removed id again is ignored
+  OnlyNamedLead,  \* a node campaigns only if it has seen its own store in the register
+  KnowsChanges,   \* a node does not campaign if its prefix contains a change unknown to it
+  HeldFirst       \* a store is released only when a quorum of the new members holds the log
 
 P == DOMAIN Owner
 Slots == 1..MaxSlot
@@ -45,13 +45,13 @@ Own6 == <<11>>          Bal6 == <<1>>
 VARIABLES
   promised, \* [Stores -> ballot]
   votes,    \* {<<store, ballot, slot, value>>}
-  from, known,  \* [P -> prefix]: at its Prepare; now
-  prom,     \* [P -> {<<store, what it held at this very ballot>>}]
+  from, known,  \* [P -> chosen prefix] at the time of the Prepare, and currently
+  prom,     \* [P -> {<<store, its votes at exactly this ballot>>}]
   prop,     \* {<<proposer, slot, value>>}
   learned,  \* {<<slot, value>>}
-  met,      \* [P -> ids of which it has met the other store first]
-  blind,    \* [P -> prefix whose changes it does not know]
-  holds,    \* [Stores -> prefix that is on its disk, executed]
+  met,      \* [P -> the node ids whose other store connected to p first]
+  blind,    \* [P -> the prefix whose changes p does not know]
+  holds,    \* [Stores -> the prefix that is durable and executed]
   gone      \* stores that were wiped
 vars == <<promised, votes, from, known, prom, prop, learned, met, blind, holds, gone>>
 
@@ -67,7 +67,7 @@ Valid(r, i, M) ==
   /\ KeepsStore => \A x \in M : Id(x) \in Ids(r.to) => x \in r.to
   /\ NeverReturns => \A x \in M : Id(x) \in r.ever => Id(x) \in Ids(r.to)
 
-RECURSIVE Register(_, _)              \* of the prefix 1..i, changes up to n hidden
+RECURSIVE Register(_, _)              \* the register of the prefix 1..i, ignoring changes up to slot n
 Register(i, n) ==
   IF i = 0 THEN [at |-> 0, to |-> C0, ever |-> Ids(C0), named |-> C0]
   ELSE LET r == Register(i - 1, n)  v == ValueOf(i)
@@ -77,7 +77,7 @@ Register(i, n) ==
              ELSE r
 ConfigOf(k, n, s) ==
   IF s <= Alpha THEN C0 ELSE Register(IF k < s - Alpha THEN k ELSE s - Alpha, n).to
-Members(p, s) ==                      \* whose answers p counts in slot s
+Members(p, s) ==                      \* the stores whose responses p counts in slot s
   {IF Id(x) \in met[p] THEN Other(x) ELSE x : x \in ConfigOf(known[p], blind[p], s)}
 
 Init ==
@@ -107,7 +107,7 @@ Promise(a, p) ==
        {<<a, {<<t[3], t[4]>> : t \in {u \in votes : u[1] = a /\ u[2] = Bal[p]}}>>}]
   /\ UNCHANGED <<votes, from, known, prop, learned, met, blind, holds, gone>>
 
-Entries(p, a, s) ==                   \* what a's answer to p says of slot s
+Entries(p, a, s) ==                   \* the entries for slot s in a's promise to p
   {<<t[2], t[4]>> : t \in {u \in votes : u[1] = a /\ u[3] = s /\ u[2] < Bal[p]}}
   \cup UNION {{<<Bal[p], e[2]>> : e \in {f \in t[2] : f[1] = s}} : t \in {u \in prom[p] : u[1] = a}}
 
@@ -126,14 +126,14 @@ Propose(p, s, v) ==
   /\ prop' = prop \cup {<<p, s, v>>}
   /\ UNCHANGED <<promised, votes, from, known, prom, learned, met, blind, holds, gone>>
 
-Accept(a, p, s) ==                    \* another value at this ballot: it stops
+Accept(a, p, s) ==                    \* a never votes for a second value at one ballot
   /\ a \notin gone /\ Bal[p] >= promised[a] /\ (a \in C0 \/ s > Alpha)
   /\ \A t \in votes : ~(t[1] = a /\ t[2] = Bal[p] /\ t[3] = s)
   /\ \E v \in Values : <<p, s, v>> \in prop /\ votes' = votes \cup {<<a, Bal[p], s, v>>}
   /\ promised' = [promised EXCEPT ![a] = Bal[p]]
   /\ UNCHANGED <<from, known, prom, prop, learned, met, blind, holds, gone>>
 
-Count(p, s, v) ==                     \* Accepted names ballot and slot, no value
+Count(p, s, v) ==                     \* Accepted carries the ballot and the slot, but no value
   /\ <<p, s, v>> \in prop /\ <<s, v>> \notin learned
   /\ LET M == Members(p, s)
      IN  Quorum(M, {a \in M : \E t \in votes : t[1] = a /\ t[2] = Bal[p] /\ t[3] = s})
@@ -174,7 +174,7 @@ Spec == Init /\ [][Next]_vars
 Agreement == \A p, q \in learned : p[1] = q[1] => p[2] = q[2]
 OneValuePerBallot ==
   \A t, u \in prop : Bal[t[1]] = Bal[u[1]] /\ t[2] = u[2] => t[3] = u[3]
-NothingLost ==                        \* every quorum of some configuration has it
+NothingLost ==                        \* each chosen slot is on every quorum of some configuration
   Agreement =>
     LET k == Max(Prefixes) IN \A s \in 1..k :
       \E t \in s..(k + Alpha) : LET M == ConfigOf(k, 0, t) IN

@@ -1,26 +1,26 @@
 ------------------------------ MODULE Witness -------------------------------
-(* What a witness may let go of (docs/internals/membership.md).  It votes and *)
-(* keeps the log as members do, but has no state, and so takes no snapshots:  *)
-(* it keeps those of others.  Paxos itself is left out: a slot is chosen when *)
-(* a majority has it on disk, in ascending order.  Whoever fetches a slot or  *)
-(* a snapshot does so at any time, or never.  Disks lose nothing; that a      *)
-(* minority of them is gone is in the invariant.                              *)
+(* Which slots a witness may discard (docs/internals/membership.md). A witness votes and      *)
+(* keeps the log like other members. It has no state machine, so it takes no snapshots and    *)
+(* stores those of other members instead. Paxos itself is not modelled: slots are chosen      *)
+(* (committed) in ascending order, each when a majority has it on disk. A node may fetch a    *)
+(* slot or a snapshot at any time, or never. Disks lose no data; the invariant covers the     *)
+(* loss of a minority of them.                                                                *)
 EXTENDS Naturals, FiniteSets
 
 CONSTANTS
   Full,       \* members with a state machine
-  Witnesses,  \* members without
+  Witnesses,  \* members without a state machine
   MaxSlot,
   \* --- switch: TRUE is the design ---
-  KeepsFirst  \* a witness lets go of what a kept snapshot has, not of what it has read
+  KeepsFirst  \* a witness discards only slots that its stored snapshot covers, not all slots it has read
 
 Nodes == Full \cup Witnesses
 Slots == 1..MaxSlot
 
 VARIABLES
   chosen, \* the longest chosen prefix
-  log,    \* [Nodes -> SUBSET Slots] on its disk
-  snap    \* [Nodes -> 0..MaxSlot] the end of the snapshot on its disk
+  log,    \* [Nodes -> SUBSET Slots] the slots on the node's disk
+  snap    \* [Nodes -> 0..MaxSlot] the last slot of the snapshot on the node's disk
 vars == <<chosen, log, snap>>
 
 Max(S) == CHOOSE x \in S : \A y \in S : x >= y
@@ -45,7 +45,7 @@ TakeSnapshot(n) ==
   /\ snap' = [snap EXCEPT ![n] = Read(n)]
   /\ UNCHANGED <<chosen, log>>
 
-\* A member that lags sets its state machine to it; a witness only keeps it.
+\* A lagging member restores its state machine from the snapshot; a witness only stores it.
 FetchSnapshot(n, m) ==
   /\ snap[m] > snap[n]
   /\ snap' = [snap EXCEPT ![n] = snap[m]]
@@ -64,7 +64,7 @@ Next ==
 
 Spec == Init /\ [][Next]_vars
 
-\* Whichever minority is lost for good, the others have all that was chosen, and one of them a state machine for it.
+\* After the permanent loss of any minority, the rest have all chosen slots and at least one state machine.
 Recoverable ==
   \A A \in SUBSET Nodes : Majority(A) =>
     /\ A \cap Full # {}
