@@ -26,16 +26,16 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** What a state machine and its codecs may do wrong, and what it costs. */
+/** Tests how a node handles bugs in a state machine or its codecs. */
 class ApplicationMistakesTest {
 
-    /** Does what the command says. */
+    /** Misbehaves in the way that the command names. */
     private static final class Clumsy implements StateMachine<String, Bytes> {
         private boolean interruptedBefore;
         private int applied;
 
         @Override
-        @SuppressWarnings("NullAway") // the mistake
+        @SuppressWarnings("NullAway") // Returning null is the bug under test.
         public Bytes apply(Context at, String command) {
             applied++;
             interruptedBefore |= Thread.currentThread().isInterrupted();
@@ -91,7 +91,7 @@ class ApplicationMistakesTest {
     }
 
     @Test
-    void a_command_that_comes_again_ends_as_it_did_the_first_time() {
+    void a_retried_command_gets_the_result_of_its_first_execution() {
         execute(execution, command(1, "null"), command(2, "fine"));
         execute(execution, command(1, "null"), command(2, "fine"));
         assertThat(ended.subList(0, 2)).isEqualTo(ended.subList(2, 4));
@@ -100,7 +100,7 @@ class ApplicationMistakesTest {
     }
 
     @Test
-    void it_does_so_too_where_a_snapshot_stands_for_the_first_time() throws IOException {
+    void a_retried_command_gets_its_first_result_after_a_snapshot_restore() throws IOException {
         execute(execution, command(1, "null"));
         ByteArrayOutputStream written = new ByteArrayOutputStream();
         execution.capture(slot).writeTo(written, HeapSnapshots.FOUNDING, 1);
@@ -110,21 +110,21 @@ class ApplicationMistakesTest {
         SnapshotPart.Header header = SnapshotCodec.readHeader(in);
         SnapshotCodec.readConfiguration(in);
         restored.restore(header, in);
-        assertThat(Thread.currentThread().isInterrupted()).isFalse(); // restore left it set
+        assertThat(Thread.currentThread().isInterrupted()).isFalse(); // restore() had set the flag.
         execute(restored, command(1, "null"));
         assertThat(ended.get(1)).isEqualTo(ended.get(0));
         assertThat(other.applied).isZero();
     }
 
     @Test
-    void an_interrupt_flag_that_is_left_set_ends_with_its_command() {
+    void an_interrupt_flag_set_by_apply_is_cleared_after_the_command() {
         execute(execution, command(1, "interrupt"), command(2, "fine"), command(3, "interrupt"));
         assertThat(Thread.currentThread().isInterrupted()).isFalse();
         assertThat(machine.interruptedBefore).isFalse();
     }
 
     @Test
-    void what_apply_throws_stops_the_node_and_says_what_to_do() {
+    void an_exception_from_apply_stops_the_node_with_advice_for_the_operator() {
         assertThatThrownBy(() -> execute(execution, command(1, "throw")))
                 .isInstanceOf(IllegalStateException.class)
                 .hasMessageContainingAll("apply threw at slot 2", "command 1", "not today", "start them again")
@@ -132,7 +132,7 @@ class ApplicationMistakesTest {
     }
 
     @Test
-    void so_does_an_error_for_nobody_knows_what_it_left_half_done() {
+    void an_error_from_apply_also_stops_the_node() {
         assertThatThrownBy(() -> execute(execution, command(1, "overflow")))
                 .isInstanceOf(IllegalStateException.class)
                 .hasMessageContainingAll("StackOverflowError", "-Xss")
@@ -143,7 +143,7 @@ class ApplicationMistakesTest {
             "NoClassDefFoundError: com/example/Ticket. The application's jar may have been replaced while this member ran";
 
     @Test
-    void a_class_that_is_missing_speaks_of_the_jar_before_it_speaks_of_apply() {
+    void a_missing_class_in_apply_is_reported_as_a_possibly_replaced_jar() {
         assertThatThrownBy(() -> execute(execution, command(1, "replaced")))
                 .isInstanceOf(IllegalStateException.class)
                 .hasMessageContainingAll("apply threw at slot 2", REPLACED, "start the member again from a whole one")
@@ -151,7 +151,7 @@ class ApplicationMistakesTest {
     }
 
     @Test
-    void so_it_does_in_a_codec_where_a_command_is_refused_and_where_it_is_chosen() {
+    void a_missing_class_in_a_codec_is_reported_as_a_possibly_replaced_jar() {
         Codec<String> lacking = Codec.of(text -> text.getBytes(StandardCharsets.UTF_8), bytes -> {
             throw new NoClassDefFoundError("com/example/Ticket");
         });
@@ -165,7 +165,7 @@ class ApplicationMistakesTest {
     }
 
     @Test
-    void what_else_stops_a_node_for_want_of_a_class_says_the_same() {
+    void the_stop_reason_mentions_the_jar_only_for_a_missing_class() {
         assertThat(ReplacedJar.reason(new NoClassDefFoundError("com/example/Ticket")))
                 .startsWith("The application's jar may have been replaced")
                 .endsWith("NoClassDefFoundError: com/example/Ticket");

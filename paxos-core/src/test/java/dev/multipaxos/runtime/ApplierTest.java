@@ -55,7 +55,7 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(60)
 class ApplierTest {
 
-    /** Its state is all that was applied. */
+    /** Returns each command as its result. The state is the concatenation of all applied commands. */
     private static class Echo implements StateMachine<Bytes, Bytes> {
         private Bytes applied = Bytes.EMPTY;
         private boolean broken;
@@ -106,7 +106,7 @@ class ApplierTest {
 
     @Test
     @Tag("long")
-    void reads_that_are_given_up_while_their_slot_does_not_come_are_forgotten() throws Exception {
+    void expired_reads_that_wait_for_a_slot_are_discarded() throws Exception {
         thread.start();
         for (int i = 0; i < 100_000; i++) {
             ReadCall<Integer> given = read();
@@ -142,7 +142,7 @@ class ApplierTest {
         return List.copyOf(mailbox.drain());
     }
 
-    /** A snapshot of another node that executed more, with a state of its own. */
+    /** Stores a snapshot with the given state, as if it came from a node that is further ahead. */
     private SnapshotStore.Id elsewhere(long slot, String state) throws IOException {
         SessionTable sessions = new Sessions(SessionRules.STANDARD).capture();
         CapturedState captured = new CapturedState(
@@ -161,7 +161,7 @@ class ApplierTest {
     }
 
     @Test
-    void a_snapshot_stands_for_slots_that_were_handed_over_before_and_what_follows_goes_on() throws IOException {
+    void an_installed_snapshot_replaces_queued_slots_and_execution_continues_after_it() throws IOException {
         SnapshotStore.Id id = elsewhere(10, "elsewhere");
         ReadCall<Integer> waits = read();
         execute(1, 3);
@@ -179,7 +179,7 @@ class ApplierTest {
     }
 
     @Test
-    void a_call_that_is_open_while_slots_are_skipped_may_have_been_executed_in_them() throws IOException {
+    void a_pending_call_is_marked_as_possibly_executed_when_a_snapshot_skips_slots() throws IOException {
         assertThat(room.enter(1, 0)).isTrue();
         ProposeCall<Bytes> call = new ProposeCall<>(room, Bytes.EMPTY, Codec.bytes(), Long.MAX_VALUE);
         proposals.onOpened(0, 77);
@@ -206,7 +206,7 @@ class ApplierTest {
     }
 
     @Test
-    void a_snapshot_below_what_is_executed_is_not_restored() throws IOException {
+    void a_snapshot_that_is_not_ahead_of_the_executed_slot_is_not_restored() throws IOException {
         SnapshotStore.Id id = elsewhere(3, "elsewhere");
         execute(1, 3);
         apply.install(id);
@@ -216,7 +216,7 @@ class ApplierTest {
     }
 
     @Test
-    void a_damaged_snapshot_is_not_restored_and_changes_nothing() throws IOException {
+    void a_corrupt_snapshot_is_not_restored_and_leaves_the_state_unchanged() throws IOException {
         SnapshotStore.Id id = elsewhere(10, "elsewhere");
         for (int at = 0; at < id.bytes(); at += 9) {
             store.damage(at);
@@ -231,7 +231,7 @@ class ApplierTest {
 
     @Test
     @Tag("long")
-    void the_loop_hears_of_a_snapshot_before_it_sees_its_slot() throws Exception {
+    void the_loop_is_notified_of_an_installed_snapshot_before_it_sees_the_new_executed_slot() throws Exception {
         for (int round = 1; round <= 300; round++) {
             SnapshotStore.Id id = elsewhere(10L * round, "elsewhere");
             apply.install(id);
@@ -239,7 +239,7 @@ class ApplierTest {
             Thread other = new Thread(() -> apply.work(1));
             other.start();
             boolean told = false;
-            while (apply.executedUpTo() < id.slot() || !told) { // as a turn of the loop does
+            while (apply.executedUpTo() < id.slot() || !told) { // Each iteration imitates a turn of the event loop.
                 mailbox.heed();
                 long executed = apply.executedUpTo();
                 told |= mailbox.drain().stream().anyMatch(Applier.Installed.class::isInstance);
@@ -250,7 +250,7 @@ class ApplierTest {
     }
 
     @Test
-    void a_state_machine_that_cannot_be_captured_costs_the_attempt() {
+    void a_failed_capture_aborts_the_snapshot_but_not_execution() {
         SnapshotJob job = new SnapshotJob(
                 1, HeapSnapshots.FOUNDING, store, mailbox, TimeSource.SYSTEM, new Meters(1, TimeSource.SYSTEM));
         execute(1, 3);
@@ -267,7 +267,7 @@ class ApplierTest {
     }
 
     @Test
-    void what_was_captured_is_written_while_others_are_executed_and_a_full_disk_costs_the_attempt() {
+    void execution_continues_while_a_snapshot_is_written_and_a_full_disk_fails_only_that_snapshot() {
         SnapshotJob job = new SnapshotJob(
                 1, HeapSnapshots.FOUNDING, store, mailbox, TimeSource.SYSTEM, new Meters(1, TimeSource.SYSTEM));
         execute(1, 3);
@@ -294,7 +294,7 @@ class ApplierTest {
         return new SnapshotRestorer.Restored(new SnapshotPart.Header(slot, 0, writtenMillis, 1, 0), 0);
     }
 
-    /** Applies commands of one session in slots of their own, and says how each ended. */
+    /** Applies each command in a separate slot and returns the status and result of each. */
     private static List<Object> apply(Execution<Bytes, Bytes> execution, long firstSlot, Command... commands) {
         List<Object> ended = new ArrayList<>();
         long slot = firstSlot;
@@ -309,9 +309,10 @@ class ApplierTest {
     }
 
     @Test
-    void a_command_that_is_in_a_snapshot_is_answered_from_it_and_not_executed_again() throws IOException {
+    void a_retry_of_a_command_covered_by_a_snapshot_gets_the_stored_result_and_is_not_executed_again()
+            throws IOException {
         Command open = new Command(Command.Kind.OPEN, -5, 0, 0, Bytes.EMPTY);
-        long session = 1L << 20; // the first that is opened in slot 1
+        long session = 1L << 20; // This is the id of the first session opened in slot 1.
         Command a = new Command(Command.Kind.APPLY, session, 1, 1, Bytes.utf8("a"));
         Command b = new Command(Command.Kind.APPLY, session, 2, 1, Bytes.utf8("b"));
         Command unknown = new Command(Command.Kind.APPLY, 77, 1, 1, Bytes.utf8("c"));
@@ -348,7 +349,7 @@ class ApplierTest {
     }
 
     @Test
-    void a_state_machine_that_fails_over_a_snapshot_is_not_gone_on_with() throws IOException {
+    void a_failure_of_the_state_machine_during_restore_is_fatal() throws IOException {
         SnapshotStore.Id id = elsewhere(10, "elsewhere");
         Execution<Bytes, Bytes> fails = new Execution<>(
                 new Echo() {
@@ -368,9 +369,9 @@ class ApplierTest {
     }
 
     @Test
-    void a_disk_that_fails_while_the_state_machine_reads_a_snapshot_is_not_told_as_its_fault() throws IOException {
+    void a_disk_error_during_restore_is_reported_as_a_storage_failure() throws IOException {
         SnapshotStore.Id id = elsewhere(10, "x".repeat(1 << 20));
-        store.readsLeft = 5; // it is verified with three
+        store.readsLeft = 5; // Verifying the snapshot takes three reads.
         assertThatThrownBy(() -> new SnapshotRestorer(store, HeapSnapshots.FOUNDING, execution).restore(id))
                 .isInstanceOf(UncheckedIOException.class)
                 .hasMessageContaining("input/output error")

@@ -29,13 +29,13 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Members that execute the same log come to the same sums, however they came to their state. */
+/** Tests that members that execute the same log compute the same digests, even after restoring a snapshot. */
 class ComparedExecutionTest {
 
     private static final long MILLIS = 100;
     private static final long BEGIN_MILLIS = 1_000_000;
     private static final SessionRules RULES = new SessionRules(1_000, 16, 2, 4_000);
-    private static final long SESSION = 1 << 20; // opened in slot 1
+    private static final long SESSION = 1 << 20; // The session is opened in slot 1.
 
     private static final class Sum implements StateMachine<Long, Long> {
         private long sum;
@@ -58,7 +58,7 @@ class ComparedExecutionTest {
         }
     }
 
-    /** A member, and what it says. */
+    /** A member and the interval digests that it has reported. */
     private static final class Member {
         private final List<Interval> said = new ArrayList<>();
         private final Execution<Long, Long> execution;
@@ -102,7 +102,7 @@ class ComparedExecutionTest {
     }
 
     @Test
-    void a_member_that_was_set_to_a_snapshot_is_compared_from_the_next_interval_on() throws IOException {
+    void a_member_that_restored_a_snapshot_reports_digests_from_the_next_interval() throws IOException {
         Member first = new Member();
         Member other = new Member();
         for (Member member : List.of(first, other)) {

@@ -49,12 +49,12 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** State machines with a store of their own: what a crash leaves, and what is executed again. */
+/** Tests the crash recovery and replay of state machines that have their own store. */
 class DurableStateMachineTest {
 
     private static final SessionRules RULES = new SessionRules(5_000, 64, 12, 1_000);
 
-    /** Counts in a file, which a transaction replaces; there is one only every few slots. */
+    /** A counter that is stored in a file. A transaction replaces the file once every few slots. */
     private static final class FileCounter implements DurableStateMachine<Bytes, Bytes> {
         private final Path file;
         private final int slotsPerTransaction;
@@ -153,7 +153,7 @@ class DurableStateMachineTest {
         }
     }
 
-    /** A log: opens, uses and closes sessions, repeats commands, lets time pass. */
+    /** Generates a log that opens, uses and closes sessions, repeats commands and advances the time. */
     private static List<Value> log(long seed) {
         SplittableRandom random = new SplittableRandom(seed);
         List<Value> log = new ArrayList<>();
@@ -207,7 +207,8 @@ class DurableStateMachineTest {
 
     @Test
     @Tag("long")
-    void every_command_takes_effect_once_wherever_crashes_come(@TempDir Path directory) throws IOException {
+    void every_command_takes_effect_exactly_once_despite_crashes_at_random_slots(@TempDir Path directory)
+            throws IOException {
         for (long seed = 1; seed <= 40; seed++) {
             List<Value> log = log(seed);
             SplittableRandom random = new SplittableRandom(-seed);
@@ -238,7 +239,7 @@ class DurableStateMachineTest {
     }
 
     @Test
-    void a_snapshot_of_a_member_replaces_everything_at_once(@TempDir Path directory) throws IOException {
+    void a_snapshot_from_a_peer_replaces_the_stored_state_and_sessions(@TempDir Path directory) throws IOException {
         List<Value> log = log(99);
         Sessions there = new Sessions(RULES);
         FileCounter one = new FileCounter(directory.resolve("one"), 1);
@@ -271,7 +272,8 @@ class DurableStateMachineTest {
     }
 
     @Test
-    void what_every_member_can_read_is_stored_with_the_slot_that_says_so(@TempDir Path directory) throws IOException {
+    void raised_feature_levels_are_stored_and_stop_an_older_version_from_opening_the_store(@TempDir Path directory)
+            throws IOException {
         Levels raised = new Levels(1, 2, 0, 0);
         Bytes batch = Commands.encode(List.of(new Command(Command.Kind.RAISE, 0, 0, 0, raised.encode())));
         Path file = directory.resolve("one");
@@ -301,7 +303,7 @@ class DurableStateMachineTest {
     }
 
     @Test
-    void a_store_that_does_not_hold_what_it_was_given_is_refused(@TempDir Path directory) {
+    void a_store_with_an_invalid_entry_is_refused(@TempDir Path directory) {
         FileCounter counter = new FileCounter(directory.resolve("one"), 1);
         counter.slot = 5;
         counter.put(List.of(new DurableStateMachine.Entry(Bytes.utf8("?"), Bytes.EMPTY)));
@@ -312,9 +314,9 @@ class DurableStateMachineTest {
                 .hasMessageContaining("an entry that is none");
     }
 
-    /** The loop asks before it wants a snapshot for a repair. */
+    /** The event loop checks this before it requests a snapshot for a repair. */
     @Test
-    void the_applier_says_that_such_a_state_machine_has_a_store_of_its_own(@TempDir Path directory) {
+    void the_applier_reports_that_the_state_machine_is_durable(@TempDir Path directory) {
         Execution<Bytes, Bytes> stored = execution(new FileCounter(directory.resolve("count"), 1), new Sessions(RULES));
         Mailbox<Inbox> mailbox = new Mailbox<>(100);
         Applier apply = new Applier(

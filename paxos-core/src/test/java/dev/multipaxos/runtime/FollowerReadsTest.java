@@ -46,7 +46,7 @@ import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** What a member that follows says to others about reads. */
+/** Tests the read index messages that a follower sends. */
 class FollowerReadsTest {
     private static final int LEADER = 2;
     private static final long FIRST_TOKEN = 1_000;
@@ -82,7 +82,7 @@ class FollowerReadsTest {
             port(Driver.Network.class),
             port(Driver.Application.class));
 
-    /** Does nothing but keep the heads of the frames that go to the transport. */
+    /** Returns a stub that only records the headers of the frames sent to the transport. */
     private <T> T port(Class<T> port) {
         InvocationHandler handler = (proxy, method, arguments) -> switch (method.getName()) {
             case "durablePosition" -> 0L;
@@ -104,7 +104,7 @@ class FollowerReadsTest {
     }
 
     @Test
-    void a_member_that_takes_it_for_the_leader_is_refused_once_and_told_who_leads() {
+    void a_follower_refuses_a_read_index_request_once_and_names_the_leader() {
         reads.onReadIndex(3, new Edge.ReadIndex(77));
         reads.ask(driver, () -> true, 0);
         reads.ask(driver, () -> true, 0);
@@ -112,7 +112,7 @@ class FollowerReadsTest {
     }
 
     @Test
-    void its_questions_are_numbered_upwards_and_so_not_as_those_of_an_earlier_life() {
+    void read_index_tokens_increase_from_the_first_token_of_this_run() {
         for (int i = 0; i < 2; i++) {
             assertThat(room.enter(1, 0)).isTrue();
             ReadCall<Integer> call =
@@ -127,7 +127,7 @@ class FollowerReadsTest {
     }
 
     @Test
-    void who_asks_learns_whether_the_transport_has_dropped_the_question() {
+    void send_returns_false_if_the_transport_drops_the_request() {
         Outbox outbox = new Outbox(port(Transport.class), IDENTITY, journal, node -> false);
         assertThat(outbox.send(LEADER, new Edge.ReadIndex(77))).isTrue();
         isConnected = false;

@@ -3,7 +3,7 @@ package dev.multipaxos.runtime;
 import java.lang.ref.WeakReference;
 import java.util.concurrent.locks.LockSupport;
 
-/** Waits for the garbage collector to find something; a test that waits in vain runs into its time-out. */
+/** Waits until an object has been garbage collected. If it never is, the test times out. */
 public final class Garbage {
 
     private Garbage() {}
@@ -13,7 +13,7 @@ public final class Garbage {
             System.gc();
             LockSupport.parkNanos(1_000_000);
             if (Thread.interrupted()) {
-                throw new AssertionError("it can still be reached");
+                throw new AssertionError("the object is still reachable");
             }
         }
     }

@@ -15,14 +15,14 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
-/** How often a node says that it does not do its work. */
+/** Tests how often a node logs that it is unhealthy. */
 class HealthLogTest {
 
     private NodeStatusBuilder status = NodeStatus.builder().leader(2);
     private final HealthLog log = new HealthLog(1, () -> status.build().health(), 0);
     private int seconds;
 
-    /** {@return what is said in these seconds} */
+    /** {@return the lines that are logged during the next {@code more} seconds} */
     private List<String> pass(int more) {
         List<String> lines = new ArrayList<>();
         for (int end = seconds + more; seconds < end; seconds++) {
@@ -35,7 +35,7 @@ class HealthLogTest {
     }
 
     @Test
-    void once_a_minute_and_not_when_it_is_soon_over() {
+    void a_lasting_problem_is_logged_once_a_minute_and_a_brief_one_is_not_logged() {
         assertThat(pass(1_000)).isEmpty();
         status = status.leader(0);
         assertThat(pass(9)).isEmpty();
@@ -63,7 +63,7 @@ class HealthLogTest {
     }
 
     @Test
-    void nothing_of_what_others_say() {
+    void waiting_for_bootstrap_and_being_stopped_are_not_logged() {
         status = NodeStatus.builder().awaitedFounders(List.of(2));
         assertThat(pass(600)).isEmpty();
         status = NodeStatus.builder().role(NodeStatus.Role.STOPPED);
@@ -71,7 +71,7 @@ class HealthLogTest {
     }
 
     @Test
-    void what_does_not_keep_a_node_from_its_work_is_not_given_as_a_reason() {
+    void a_mere_warning_is_not_logged_as_a_reason_for_being_unhealthy() {
         status = status.leader(0).disk(new DiskSpace(DiskSpace.Level.LOW, 5, ""));
         assertThat(pass(11)).singleElement().asString().contains("no leader").doesNotContain("disk has room");
     }

@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
-/** One snapshot, in memory. */
+/** A snapshot store that keeps one snapshot in memory. */
 public final class HeapSnapshots implements SnapshotStore {
 
     public static final FoundingRecord FOUNDING = new FoundingRecord(
@@ -24,7 +24,7 @@ public final class HeapSnapshots implements SnapshotStore {
     int largestWrite;
     int readsLeft = Integer.MAX_VALUE;
 
-    /** Changes one byte of it. */
+    /** Corrupts one byte of the snapshot. */
     public void damage(int at) {
         byte[] changed = content.toArray();
         changed[at] ^= 1;

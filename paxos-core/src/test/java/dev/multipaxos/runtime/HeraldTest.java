@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Timeout;
 class HeraldTest {
 
     @Test
-    void every_event_there_is_reaches_the_listener_in_order_and_on_its_own_thread() throws Exception {
+    void every_kind_of_event_reaches_the_listener_in_order_on_the_listener_thread() throws Exception {
         List<String> told = new CopyOnWriteArrayList<>();
         CompletableFuture<Void> last = new CompletableFuture<>();
         NodeListener listener = (NodeListener) Proxy.newProxyInstance(
@@ -51,13 +51,13 @@ class HeraldTest {
         Class<?>[] types = event.getParameterTypes();
         Object[] arguments = new Object[types.length];
         for (int i = 0; i < types.length; i++) {
-            arguments[i] = Array.get(Array.newInstance(types[i], 1), 0); // 0, false or null
+            arguments[i] = Array.get(Array.newInstance(types[i], 1), 0); // The default value: 0, false or null.
         }
         event.invoke(herald, arguments);
     }
 
     @Test
-    void a_listener_that_does_not_come_back_is_kept_so_much_and_is_told_of_the_stop() throws Exception {
+    void a_blocked_listener_gets_a_bounded_backlog_and_is_still_notified_of_the_stop() throws Exception {
         CountDownLatch go = new CountDownLatch(1);
         List<Integer> leaders = new CopyOnWriteArrayList<>();
         CompletableFuture<Throwable> stopped = new CompletableFuture<>();
@@ -93,7 +93,7 @@ class HeraldTest {
     }
 
     @Test
-    void in_a_node_without_threads_all_is_told_at_once_and_nothing_is_left_to_finish() {
+    void a_node_without_threads_notifies_the_listener_immediately() {
         List<Integer> leaders = new ArrayList<>();
         NodeListener listener = new NodeListener() {
             @Override

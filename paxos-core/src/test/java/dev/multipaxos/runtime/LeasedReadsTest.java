@@ -52,7 +52,7 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** What a leader of three does with reads that a lease may answer, on a clock that the test sets. */
+/** Tests lease reads on the leader of three members, with a manual clock. */
 class LeasedReadsTest {
 
     private static final class Nothing implements StateMachine<Bytes, Bytes> {
@@ -70,7 +70,7 @@ class LeasedReadsTest {
         public void restore(InputStream in) {}
     }
 
-    /** Its disk is durable at once; what it says is kept. */
+    /** Completes every fsync immediately and records the messages that are sent. */
     private final class Ports implements Driver.Journal, Driver.Network, Driver.Application {
         private final List<Message> sent = new ArrayList<>();
 
@@ -151,7 +151,7 @@ class LeasedReadsTest {
         return new JournalWriter(unused(DurableStorage.class), 1, new Standing(), mailbox);
     }
 
-    /** Nothing is said to other members but through the driver. */
+    /** Returns a stub that fails when it is used, because all messages to peers must go through the driver. */
     private static <T> T unused(Class<T> port) {
         return port.cast(Proxy.newProxyInstance(
                 port.getClassLoader(), new Class<?>[] {port}, (proxy, method, arguments) -> switch (method.getName()) {
@@ -196,7 +196,7 @@ class LeasedReadsTest {
     }
 
     @Test
-    void a_leader_that_holds_a_lease_says_nothing_and_answers() {
+    void a_leader_with_a_lease_serves_a_read_without_sending_messages() {
         CompletableFuture<Integer> read = read();
         turn();
         apply.work(10);
@@ -205,7 +205,7 @@ class LeasedReadsTest {
     }
 
     @Test
-    void a_lease_that_is_renewed_in_the_turn_of_a_read_answers_it() {
+    void a_lease_renewed_in_the_same_turn_as_a_read_serves_that_read() {
         nanos += 90;
         CompletableFuture<Integer> read = read();
         turn(new Input.Received(2, new Message.HeartbeatAck(driver.replica().ballot(), 0, 0, 100, 50)));
@@ -215,7 +215,7 @@ class LeasedReadsTest {
     }
 
     @Test
-    void without_a_lease_a_read_is_confirmed_as_any_other() {
+    void a_read_without_a_lease_is_confirmed_by_a_quorum() {
         nanos += 90;
         CompletableFuture<Integer> read = read();
         turn();
@@ -232,7 +232,7 @@ class LeasedReadsTest {
     }
 
     @Test
-    void a_read_that_outlived_the_lease_is_not_answered_but_confirmed() {
+    void a_read_that_runs_after_the_lease_expired_is_confirmed_by_a_quorum() {
         CompletableFuture<Integer> read = read();
         turn();
         nanos += 90;
@@ -252,7 +252,7 @@ class LeasedReadsTest {
     }
 
     @Test
-    void a_query_that_throws_behind_the_end_of_the_lease_is_confirmed_too() {
+    void a_query_that_throws_after_the_lease_expired_is_returned_for_confirmation() {
         assertThat(room.enter(1, 0)).isTrue();
         ReadCall<Integer> call = new ReadCall<>(
                 room,
@@ -270,7 +270,7 @@ class LeasedReadsTest {
     }
 
     @Test
-    void who_has_just_promised_a_higher_ballot_holds_none_in_that_very_turn() {
+    void a_leader_loses_its_lease_as_soon_as_it_promises_a_higher_ballot() {
         CompletableFuture<Integer> read = read();
         turn(new Input.Received(3, new Message.Prepare(new Ballot(99, 3), 1)));
         apply.work(10);
@@ -279,7 +279,7 @@ class LeasedReadsTest {
     }
 
     @Test
-    void a_state_that_was_just_confirmed_answers_a_read_that_takes_some_age_without_asking() {
+    void a_bounded_staleness_read_needs_no_request_right_after_a_confirmation() {
         nanos += 90;
         CompletableFuture<Integer> confirmed = read();
         turn();
@@ -293,7 +293,7 @@ class LeasedReadsTest {
         apply.work(10);
         assertThat(call.future()).isCompletedWithValue(7);
         assertThat(reads.isAsking()).isFalse();
-        assertThat(mailbox.drain()).as("no read comes back").isEmpty();
+        assertThat(mailbox.drain()).as("no read is returned to the event loop").isEmpty();
     }
 
     private CompletableFuture<Integer> readWithin(long ageNanos) {
@@ -307,10 +307,10 @@ class LeasedReadsTest {
     }
 
     @Test
-    void a_state_is_confirmed_again_at_half_the_age_that_a_read_takes_and_answers_none_beyond_it() {
+    void the_read_index_is_refreshed_at_half_the_staleness_bound_and_not_used_beyond_the_bound() {
         long age = 1_000_000_000;
         nanos = 5 * age;
-        assertThat(readWithin(age)).as("it was never confirmed").isNotDone();
+        assertThat(readWithin(age)).as("the state has never been confirmed").isNotDone();
         confirm();
         nanos += age / 2;
         assertThat(readWithin(age)).isCompletedWithValue(7);
@@ -323,7 +323,7 @@ class LeasedReadsTest {
     }
 
     @Test
-    void a_read_that_was_answered_is_not_confirmed_when_the_lease_has_ended() {
+    void a_completed_read_is_not_confirmed_again_when_the_lease_expires() {
         CompletableFuture<Integer> read = read();
         turn();
         apply.work(10);
@@ -334,7 +334,7 @@ class LeasedReadsTest {
     }
 
     @Test
-    void what_a_query_throws_under_a_lease_ends_its_read() {
+    void a_query_that_throws_under_a_valid_lease_fails_its_read() {
         assertThat(room.enter(1, 0)).isTrue();
         ReadCall<Integer> call = new ReadCall<>(
                 room,

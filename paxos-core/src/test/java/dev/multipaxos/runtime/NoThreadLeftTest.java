@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** The machine has no room for another thread: what the system says then is an {@link OutOfMemoryError}. */
+/** Tests a node on a machine that cannot start another thread. The JVM then throws an {@link OutOfMemoryError}. */
 @Timeout(value = 20, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class NoThreadLeftTest {
 
@@ -28,7 +28,7 @@ class NoThreadLeftTest {
     private static final Job JOB = () -> false;
 
     @Test
-    void calls_end_all_the_same() throws InterruptedException {
+    void callbacks_still_run_if_no_thread_can_be_started() throws InterruptedException {
         Callbacks callbacks = new Callbacks(JOB, JOB);
         callbacks.begin(NONE);
         CountDownLatch told = new CountDownLatch(2);
@@ -38,7 +38,7 @@ class NoThreadLeftTest {
     }
 
     @Test
-    void the_loop_goes_on_though_the_listener_cannot_be_told() throws InterruptedException {
+    void listener_events_do_not_fail_if_the_listener_thread_cannot_be_started() throws InterruptedException {
         CountDownLatch stopped = new CountDownLatch(1);
         Herald herald = new Herald(
                 1,
@@ -57,7 +57,7 @@ class NoThreadLeftTest {
 
     @Test
     @Tag("long")
-    void a_thread_that_could_not_be_started_is_not_waited_for_without_end() throws InterruptedException {
+    void shutdown_does_not_wait_forever_for_a_thread_that_never_started() throws InterruptedException {
         NodeThreads threads = new NodeThreads(1, null);
         threads.forCallbacks("callbacks").newThread(() -> {});
         Thread closing = new Thread(threads::awaitEnd);

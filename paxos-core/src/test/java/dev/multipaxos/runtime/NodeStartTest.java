@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 class NodeStartTest {
 
     @Test
-    void a_node_that_only_its_own_machine_can_reach_is_told_how_to_listen_for_the_others() {
+    void a_node_that_listens_on_loopback_with_remote_peers_gets_advice_on_the_bind_address() {
         Membership members = Membership.of("1=localhost:7001", "2=db2:7002", "3=127.0.0.1:7003");
         assertThat(NodeStart.unreachable(1, "localhost:7001", members))
                 .startsWith(
@@ -21,7 +21,7 @@ class NodeStartTest {
     }
 
     @Test
-    void so_is_one_that_joins_with_an_address_that_means_another_machine_to_the_others() {
+    void a_joining_node_that_advertises_loopback_to_remote_seeds_gets_advice_on_its_address() {
         assertThat(NodeStart.unreachable("localhost:7004", List.of("127.0.0.1:7001", "db2:7002")))
                 .startsWith(
                         "this node tells the members that it can be reached at localhost:7004, where only its own machine"

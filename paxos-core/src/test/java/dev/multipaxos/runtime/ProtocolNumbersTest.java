@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 class ProtocolNumbersTest {
 
     @Test
-    void a_batch_fits_into_the_frames_of_members_that_were_started_with_smaller_ones() {
+    void the_batch_size_is_capped_by_the_smaller_frame_limit_of_other_members() {
         Limits larger = Limits.defaults().withFrameBytes(12 << 20).withBatchBytes(8 << 20);
 
         assertThat(ProtocolNumbers.batchBytes(larger, 4 << 20)).isLessThan(4 << 20);

@@ -33,7 +33,7 @@ import java.io.InputStream;
 import java.lang.reflect.Proxy;
 import org.junit.jupiter.api.Test;
 
-/** When the snapshot is taken that takes the place of one that was lost. */
+/** Tests when a node takes a snapshot to replace one that it has lost. */
 class SnapshotRepairTest {
 
     private static final class Nothing implements StateMachine<Bytes, Bytes> {
@@ -72,7 +72,7 @@ class SnapshotRepairTest {
             new Class<?>[] {DurableStorage.class},
             (proxy, method, arguments) -> method.getName().equals("space") ? DiskSpace.PLENTY : (Object) 0L);
 
-    /** A node whose log is trimmed up to slot 10, whose snapshot is gone, and that has to execute up to slot 12 again. */
+    /** A node that has lost its snapshot, has trimmed its log up to slot 10, and must execute up to slot 12 again. */
     private static final Past PAST = new Past(Snapshots.View.NONE, 0, 10, 12, -1);
 
     private static final Retention ON_DEMAND = Retention.defaults().withSnapshotEveryBytes(0);
@@ -101,16 +101,18 @@ class SnapshotRepairTest {
     }
 
     @Test
-    void a_members_snapshot_that_does_not_reach_the_log_is_not_the_repair_of_one_that_was_lost() {
+    void a_peer_snapshot_older_than_the_start_of_the_log_does_not_replace_a_lost_snapshot() {
         executeUpTo(5);
         snapshots.onInstalled(new Snapshots.View(5, 77, 0));
-        assertThat(isTaken()).as("it would not reach the log either").isFalse();
+        assertThat(isTaken())
+                .as("a snapshot taken now would also end before the log starts")
+                .isFalse();
         executeUpTo(12);
         assertThat(isTaken()).isTrue();
     }
 
     @Test
-    void a_members_snapshot_that_reaches_the_log_is() {
+    void a_peer_snapshot_that_reaches_the_log_replaces_a_lost_snapshot() {
         executeUpTo(12);
         snapshots.onInstalled(new Snapshots.View(12, 77, 0));
         assertThat(isTaken()).isFalse();

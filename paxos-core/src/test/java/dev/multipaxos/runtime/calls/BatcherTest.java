@@ -61,7 +61,7 @@ class BatcherTest {
         return new ProposeCall<>(room, Bytes.wrap(new byte[10]), Codec.bytes(), Long.MAX_VALUE);
     }
 
-    /** One turn of the loop; what it asks the disk for stays open. */
+    /** Runs one turn of the event loop. The fsync that it requests stays pending. */
     private void turn() {
         batcher.propose(driver, 0);
         driver.endTurn();
@@ -76,7 +76,7 @@ class BatcherTest {
     }
 
     @Test
-    void a_command_alone_is_proposed_at_once_and_those_that_come_meanwhile_gather() throws Exception {
+    void commands_are_proposed_immediately_until_the_pipeline_is_full_and_are_then_batched() throws Exception {
         for (int slot = 0; slot < Batcher.SLOTS_IN_FLIGHT; slot++) {
             batcher.add(command(10), null);
             turn();
@@ -95,7 +95,7 @@ class BatcherTest {
     }
 
     @Test
-    void a_full_batch_does_not_wait_and_none_is_larger_than_it_may_be() {
+    void a_full_batch_is_proposed_immediately_and_no_batch_exceeds_the_limit() {
         for (int i = 0; i < 99; i++) {
             batcher.add(command(500), null);
         }
@@ -109,7 +109,7 @@ class BatcherTest {
     }
 
     @Test
-    void full_batches_wait_while_no_slot_is_open() {
+    void full_batches_wait_while_the_window_has_no_free_slot() {
         int batches = driver.replica().openSlots() + 2;
         for (int i = 0; i < batches; i++) {
             batcher.add(command(BATCH_BYTES), null);
@@ -121,11 +121,11 @@ class BatcherTest {
         disk.settle();
         turn();
         disk.settle();
-        assertThat(executed).as("and so does a renewal").hasSize(batches + 1);
+        assertThat(executed).as("the session refresh is proposed too").hasSize(batches + 1);
     }
 
     @Test
-    void a_command_larger_than_a_batch_goes_alone() throws Exception {
+    void a_command_larger_than_a_batch_gets_its_own_slot() throws Exception {
         batcher.add(command(10), null);
         batcher.add(command(5_000), null);
         batcher.add(command(10), null);
@@ -135,7 +135,7 @@ class BatcherTest {
     }
 
     @Test
-    void a_call_that_is_over_is_not_proposed() {
+    void an_expired_call_is_not_proposed() {
         ProposeCall<Bytes> call = call();
         batcher.add(command(10), call);
         call.expire();
@@ -148,7 +148,7 @@ class BatcherTest {
     }
 
     @Test
-    void others_give_their_room_back_when_they_are_in_a_slot_or_thrown_away() {
+    void remote_commands_release_their_budget_when_they_are_proposed_or_dropped() {
         List<String> told = new ArrayList<>();
         Batcher.Origin origin = new Batcher.Origin() {
             @Override
@@ -174,7 +174,7 @@ class BatcherTest {
     }
 
     @Test
-    void what_others_sent_is_shed_and_the_nodes_own_stays() throws Exception {
+    void load_shedding_drops_remote_commands_and_keeps_local_ones() throws Exception {
         List<Integer> dropped = new ArrayList<>();
         Batcher.Origin origin = new Batcher.Origin() {
             @Override
@@ -198,7 +198,7 @@ class BatcherTest {
     }
 
     @Test
-    void a_node_that_leads_no_more_has_its_own_calls_back() {
+    void local_calls_return_to_the_unsent_stage_when_leadership_is_lost() {
         ProposeCall<Bytes> call = call();
         batcher.add(command(10), call);
         assertThat(call.stage()).isEqualTo(ProposeCall.Stage.IN_BATCHER);
@@ -207,7 +207,7 @@ class BatcherTest {
         assertThat(call.submissions()).isZero();
     }
 
-    /** Says that records are durable when the test wants it. */
+    /** A journal whose records become durable only when the test calls {@code settle}. */
     private final class Disk implements Driver.Journal {
         private long wanted;
         private long done;
@@ -270,7 +270,7 @@ class BatcherTest {
 
     @Test
     @Timeout(60)
-    void calls_that_expire_behind_a_disk_that_hangs_are_not_kept() throws Exception {
+    void calls_that_expire_while_the_disk_hangs_are_not_retained() throws Exception {
         for (int slot = 0; slot < Batcher.SLOTS_IN_FLIGHT; slot++) {
             batcher.add(command(10), null);
             turn();
@@ -296,7 +296,7 @@ class BatcherTest {
 
     @Test
     @Timeout(60)
-    void a_command_that_is_in_a_slot_is_not_kept_here_too() {
+    void a_proposed_command_is_not_retained_by_the_batcher() {
         Garbage.await(addAndPropose());
     }
 
@@ -308,7 +308,7 @@ class BatcherTest {
     }
 
     @Test
-    void a_batch_is_full_to_the_byte_whatever_was_taken_out_before() throws Exception {
+    void the_batch_size_stays_exact_after_expired_calls_are_removed() throws Exception {
         int half = BATCH_BYTES / 2 - Commands.OVERHEAD_BYTES;
         fillPipeline();
         ProposeCall<Bytes> call = call();
@@ -316,18 +316,22 @@ class BatcherTest {
         call.expire();
         batcher.add(command(half), null);
         batcher.forgetEnded();
-        assertThat(batcher.propose(driver, 0)).as("half a batch waits").isFalse();
+        assertThat(batcher.propose(driver, 0))
+                .as("a half-full batch is not proposed")
+                .isFalse();
         batcher.add(command(half), null);
         assertThat(batcher.propose(driver, 0)).isTrue();
         batcher.add(command(10), null);
-        assertThat(batcher.propose(driver, 0)).as("the next one has only begun").isFalse();
+        assertThat(batcher.propose(driver, 0))
+                .as("the next batch is almost empty")
+                .isFalse();
         driver.endTurn();
         disk.settle();
         assertThat(executedCounts()).containsExactly(1, 1, 1, 1, 2);
     }
 
     @Test
-    void what_was_thrown_away_is_not_proposed_and_nor_is_a_renewal() {
+    void clear_discards_both_commands_and_a_pending_session_refresh() {
         batcher.add(command(10), null);
         batcher.onOpenSessions(List.of(7L));
         batcher.clear();
@@ -335,7 +339,7 @@ class BatcherTest {
     }
 
     @Test
-    void a_timer_that_is_due_gets_a_batch_that_says_the_time_unless_a_command_does() throws Exception {
+    void a_due_timer_triggers_a_timestamp_batch_unless_commands_are_proposed_anyway() throws Exception {
         long[] millis = {1_700_000_000_000L};
         long[] timer = {millis[0] + 10};
         Batcher timed = new Batcher(
@@ -361,7 +365,7 @@ class BatcherTest {
     }
 
     @Test
-    void log_time_runs_ahead_only_once_a_renewal_of_all_sessions_is_chosen() throws Exception {
+    void log_time_jumps_forward_only_after_a_refresh_of_all_sessions_is_chosen() throws Exception {
         long begun = 1_700_000_000_000L;
         long[] wall = {begun};
         Batcher timed = new Batcher(
@@ -382,7 +386,7 @@ class BatcherTest {
     }
 
     @Test
-    void a_clock_that_is_set_for_the_first_time_is_followed_in_the_batch_that_renews_all_sessions() {
+    void the_batch_that_refreshes_all_sessions_adopts_a_clock_that_is_set_for_the_first_time() {
         long[] wall = {0};
         Batcher timed = new Batcher(
                 BATCH_BYTES, room, new StampClock(() -> wall[0], () -> 0, () -> 0, () -> Long.MAX_VALUE, () -> {}));

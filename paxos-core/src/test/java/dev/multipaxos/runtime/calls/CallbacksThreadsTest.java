@@ -14,7 +14,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** On which threads callbacks run. */
+/** Tests which threads run callbacks. */
 @Timeout(60)
 class CallbacksThreadsTest {
     private static final Job NO_JOB = () -> false;
@@ -22,14 +22,14 @@ class CallbacksThreadsTest {
     private final Callbacks callbacks = new Callbacks(NO_JOB, NO_JOB);
 
     @Test
-    void without_threads_a_callback_runs_at_once() {
+    void without_threads_a_callback_runs_on_the_calling_thread() {
         List<Thread> ran = new ArrayList<>();
         callbacks.execute(() -> ran.add(Thread.currentThread()));
         assertThat(ran).containsExactly(Thread.currentThread());
     }
 
     @Test
-    void a_callback_that_waits_holds_up_neither_whoever_brings_it_nor_the_next_one() {
+    void a_blocked_callback_delays_neither_its_submitter_nor_the_next_callback() {
         callbacks.begin(Thread::new);
         CompletableFuture<Thread> second = new CompletableFuture<>();
         CompletableFuture<Thread> first = new CompletableFuture<>();
@@ -43,7 +43,7 @@ class CallbacksThreadsTest {
     }
 
     @Test
-    void threads_end_when_nothing_waits_and_later_callbacks_are_watched_again() throws Exception {
+    void idle_threads_end_and_a_later_blocked_callback_is_still_detected() throws Exception {
         List<Thread> threads = new CopyOnWriteArrayList<>();
         callbacks.begin(work -> {
             Thread thread = new Thread(work);
@@ -67,7 +67,7 @@ class CallbacksThreadsTest {
     }
 
     @Test
-    void one_thread_runs_callbacks_and_one_watches_it_however_many_are_brought() throws Exception {
+    void any_number_of_callbacks_use_one_worker_thread_and_one_watchdog_thread() throws Exception {
         Semaphore mayRun = new Semaphore(0);
         AtomicInteger threads = new AtomicInteger();
         callbacks.begin(work -> {
@@ -83,7 +83,9 @@ class CallbacksThreadsTest {
                 callbacks.execute(left::countDown);
                 assertThat(threads).hasValue(2);
             }
-            assertThat(left.getCount()).as("whoever brings them runs none").isEqualTo(3);
+            assertThat(left.getCount())
+                    .as("the submitting thread runs no callback")
+                    .isEqualTo(3);
         } finally {
             mayRun.release(Integer.MAX_VALUE);
         }
@@ -92,7 +94,7 @@ class CallbacksThreadsTest {
     }
 
     @Test
-    void whoever_finds_no_room_for_a_thread_runs_the_callback_and_later_ones_are_watched_again() throws Exception {
+    void the_submitter_runs_the_callback_if_no_thread_can_start_and_later_callbacks_use_threads() throws Exception {
         AtomicBoolean hasRoom = new AtomicBoolean();
         callbacks.begin(work -> {
             if (!hasRoom.get()) {

@@ -29,9 +29,12 @@ class ClientOutcomesTest {
         clients.flush();
     }
 
-    /** As when the loop is behind: what nobody takes must not pile up, and the client must not wait for what was dropped. */
+    /**
+     * Simulates a lagging event loop. Unsent results must not pile up, and the client must not wait for a result that
+     * was dropped.
+     */
     @Test
-    void a_client_whose_answers_find_no_room_loses_its_connection() {
+    void a_client_is_disconnected_when_its_results_overflow_the_mailbox() {
         clients.watch(5, CONNECTION);
         answer(1, 300);
         answer(2, 300);
@@ -51,7 +54,7 @@ class ClientOutcomesTest {
     }
 
     @Test
-    void a_client_that_takes_its_answers_does_not_lose_its_connection_for_another_ones() {
+    void a_client_is_not_disconnected_because_of_another_clients_backlog() {
         clients.watch(5, CONNECTION);
         clients.watch(6, 10);
         clients.watch(7, 11);
@@ -67,7 +70,7 @@ class ClientOutcomesTest {
     }
 
     @Test
-    void a_session_that_has_moved_is_answered_though_its_old_connection_closes() {
+    void a_session_on_a_new_connection_gets_its_results_after_the_old_connection_closes() {
         clients.watch(5, CONNECTION);
         clients.watch(5, 10);
         clients.forget(CONNECTION);
@@ -78,24 +81,24 @@ class ClientOutcomesTest {
     }
 
     @Test
-    void what_a_long_turn_has_taken_leaves_room_for_what_comes_meanwhile() {
+    void results_drained_by_a_long_turn_do_not_count_against_new_results() {
         clients.watch(5, CONNECTION);
         clients.watch(6, 10);
-        answer(1, 370); // more than all of the share
+        answer(1, 370); // This exceeds the whole share of the mailbox for results.
         mailbox.drain();
         answerAnother(6, 100);
         assertThat(mailbox.drain()).hasSize(1).first().isInstanceOf(ClientReply.class);
     }
 
-    /** 21 bytes of it are the frame; the rest is what each frame needs besides. */
+    /** Each result takes 21 bytes in the frame. The rest of the allowance covers the overhead per frame. */
     @Test
-    void an_answer_is_sent_without_an_object_of_its_own() {
+    void sending_a_result_allocates_no_object_per_result() {
         Mailbox<CallEvents> large = new Mailbox<>(1 << 24);
         ClientOutcomes many = new ClientOutcomes(1 << 20, large);
         many.watch(5, CONNECTION);
         CommandReader command = CommandAt.of(new Command(Command.Kind.APPLY, 5, 1, 1, Bytes.EMPTY));
         Bytes answer = Bytes.wrap(new byte[8]);
-        for (int round = 0; round < 4; round++) { // both lists of the mailbox have grown then
+        for (int round = 0; round < 4; round++) { // Warm up until both lists of the mailbox have grown.
             answer(many, command, answer, 100);
             large.drain();
         }

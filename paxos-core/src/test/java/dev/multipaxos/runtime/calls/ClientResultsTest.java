@@ -20,7 +20,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** What a client reads in the frames that tell it how its commands have ended. */
+/** Tests the frames that carry command results to a client. */
 class ClientResultsTest {
     private static final long SESSION = 5;
     private static final int FRAME_BYTES = 1_000;
@@ -53,20 +53,20 @@ class ClientResultsTest {
     }
 
     @Test
-    void a_frame_names_the_slot_of_its_answers_and_wakes_the_loop() throws IOException {
+    void a_result_frame_carries_the_executed_slot_and_wakes_the_loop() throws IOException {
         List<String> woken = new ArrayList<>();
         mailbox.wakeBy(() -> woken.add("woken"));
         clients.watch(SESSION, 9);
         outcomes.executes(12);
         answer(SESSION, 1, 0);
-        answer(SESSION + 1, 1, 0); // nobody waits for it here
+        answer(SESSION + 1, 1, 0); // No client of this node waits for this session.
         assertThat(flushed()).containsExactly(new Results(List.of(new Result(SESSION, 1, Status.OK, Bytes.EMPTY)), 12));
         assertThat(outcomes.answeredUpTo()).isEqualTo(12);
         assertThat(woken).isNotEmpty();
     }
 
     @Test
-    void a_client_that_has_opened_a_session_is_told_its_id_and_then_its_answers() throws IOException {
+    void a_client_that_opens_a_session_receives_the_session_id_and_then_its_results() throws IOException {
         clients.watch(-3, 9);
         Bytes id = Codec.int64().encode(SESSION);
         outcomes.ended(CommandAt.of(new Command(Command.Kind.OPEN, -3, 0, 0, Bytes.EMPTY)), Status.OK, id);
@@ -77,7 +77,7 @@ class ClientResultsTest {
     }
 
     @Test
-    void answers_share_a_frame_as_far_as_they_fit() throws IOException {
+    void results_share_a_frame_up_to_the_frame_limit() throws IOException {
         clients.watch(SESSION, 9);
         for (int sequence = 1; sequence <= 5; sequence++) {
             answer(SESSION, sequence, FRAME_BYTES / 2 - ClientOutcomes.RESULT_OVERHEAD_BYTES);
@@ -86,7 +86,7 @@ class ClientResultsTest {
     }
 
     @Test
-    void of_an_answer_that_fits_into_no_frame_the_client_is_told_that_the_command_was_executed() throws IOException {
+    void a_result_too_large_for_a_frame_is_reported_as_executed() throws IOException {
         clients.watch(SESSION, 9);
         answer(SESSION, 1, ANSWER_BYTES_MAX);
         answer(SESSION, 2, ANSWER_BYTES_MAX + 1);
@@ -99,7 +99,7 @@ class ClientResultsTest {
     }
 
     @Test
-    void the_answers_of_a_session_follow_it_to_another_connection() {
+    void the_results_of_a_session_follow_it_to_a_new_connection() {
         clients.watch(SESSION, 9);
         answer(SESSION, 1, 0);
         clients.watch(SESSION, 10);

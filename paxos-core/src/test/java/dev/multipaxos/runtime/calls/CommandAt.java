@@ -6,7 +6,7 @@ import dev.multipaxos.wire.Commands;
 import dev.multipaxos.wire.WireException;
 import java.util.List;
 
-/** A reader that stands at a command. */
+/** Creates a reader that is positioned at a given command. */
 final class CommandAt {
 
     private CommandAt() {}

@@ -6,11 +6,11 @@ import org.junit.jupiter.api.Test;
 
 class ConfirmedTest {
 
-    private long now = -50; // as System.nanoTime may be
+    private long now = -50; // System.nanoTime can be negative.
     private final Confirmed confirmed = new Confirmed(() -> now);
 
     @Test
-    void a_state_is_as_old_as_the_question_for_it() {
+    void the_age_of_a_read_index_counts_from_the_time_of_its_request() {
         now = 100;
         confirmed.note(7, 40);
         assertThat(confirmed.isYounger(59)).isFalse();
@@ -19,7 +19,7 @@ class ConfirmedTest {
     }
 
     @Test
-    void of_two_answers_the_one_counts_that_was_asked_for_later() {
+    void the_response_to_the_later_request_wins() {
         confirmed.note(9, -60);
         confirmed.note(8, -70);
         assertThat(confirmed.slot()).isEqualTo(9);
@@ -27,13 +27,13 @@ class ConfirmedTest {
     }
 
     @Test
-    void nothing_is_young_that_was_never_confirmed() {
+    void a_state_that_was_never_confirmed_is_too_old_for_any_bound() {
         assertThat(confirmed.isYounger(Long.MAX_VALUE)).isFalse();
         assertThat(confirmed.tooOld(5)).contains("never confirmed since its start");
     }
 
     @Test
-    void an_answer_to_an_older_question_does_not_count_on_a_clock_above_zero_either() {
+    void the_response_to_an_older_request_is_also_ignored_when_the_clock_is_positive() {
         confirmed.note(9, 70);
         confirmed.note(8, 60);
         assertThat(confirmed.slot()).isEqualTo(9);

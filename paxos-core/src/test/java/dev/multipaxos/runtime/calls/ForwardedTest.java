@@ -28,7 +28,7 @@ class ForwardedTest {
     }
 
     @Test
-    void some_megabytes_are_with_the_leader_and_more_follow_when_calls_have_ended() {
+    void forwarded_bytes_are_limited_and_completed_calls_free_capacity() {
         ProposeCall<Bytes> first = sent();
         for (int i = 1; i < 8; i++) {
             sent();
@@ -45,7 +45,7 @@ class ForwardedTest {
     }
 
     @Test
-    void what_a_leader_refused_is_not_with_it_nor_is_anything_with_the_next_one() {
+    void a_refusal_or_a_leader_change_frees_forwarding_capacity() {
         ProposeCall<Bytes> refused = sent();
         for (int i = 1; i < 8; i++) {
             sent();
@@ -59,7 +59,7 @@ class ForwardedTest {
     }
 
     @Test
-    void what_has_ended_makes_room_once_and_what_is_sent_to_the_next_leader_counts_again() {
+    void a_completed_call_frees_capacity_once_and_calls_resent_to_a_new_leader_count_again() {
         sent().expire();
         List<ProposeCall<Bytes>> open = new ArrayList<>();
         for (int i = 0; i < 8; i++) {

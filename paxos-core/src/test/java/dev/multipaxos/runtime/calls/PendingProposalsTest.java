@@ -33,7 +33,7 @@ class PendingProposalsTest {
     private final Room room = new Room(100, 1_000);
     private final Elsewhere leader = new Elsewhere();
 
-    /** Takes everything, and says nothing more. */
+    /** A leader that accepts every command and never responds. */
     private static final class Elsewhere implements PendingProposals.Target {
         private final List<Command> taken = new ArrayList<>();
         private long nowNanos;
@@ -58,9 +58,12 @@ class PendingProposalsTest {
         leader.taken.clear();
     }
 
-    /** Seed 1000533: the copies of what waited in a slow leader's queue made it slower still, until nothing new came through. */
+    /**
+     * Regression test for seed 1000533: retries of the commands in a slow leader's queue slowed it further, until no
+     * new command got through.
+     */
     @Test
-    void a_leader_that_is_slow_is_not_buried_under_copies_of_what_it_has() {
+    void retries_to_a_slow_leader_back_off() {
         assertThat(room.enter(1, 1)).isTrue();
         proposals.add(new ProposeCall<>(room, Bytes.utf8("x"), Codec.utf8(), Long.MAX_VALUE));
         openSession();
@@ -70,9 +73,12 @@ class PendingProposalsTest {
         assertThat(leader.taken).hasSizeBetween(3, 8);
     }
 
-    /** Seed 500388: every copy of an OPEN opens a session, and where there are many, another one goes for it. */
+    /**
+     * Regression test for seed 500388: every retry of an OPEN opens a session, which evicts another one if the session
+     * table is full.
+     */
     @Test
-    void a_leader_that_is_slow_is_not_asked_for_a_session_over_and_over() {
+    void requests_to_open_a_session_on_a_slow_leader_back_off() {
         assertThat(room.enter(1, 1)).isTrue();
         proposals.add(new ProposeCall<>(room, Bytes.utf8("x"), Codec.utf8(), Long.MAX_VALUE));
 
@@ -83,7 +89,7 @@ class PendingProposalsTest {
 
         proposals.leaderChanged();
         wait(101, 102);
-        assertThat(leader.taken).as("another leader is asked at once").isNotEmpty();
+        assertThat(leader.taken).as("a new leader gets the request immediately").isNotEmpty();
     }
 
     private ProposeCall<String> added() {
@@ -94,7 +100,7 @@ class PendingProposalsTest {
     }
 
     @Test
-    void a_call_whose_slot_may_have_been_skipped_is_sent_again_under_its_number() {
+    void a_call_whose_slot_may_have_been_skipped_is_resent_with_the_same_sequence_number() {
         added();
         openSession();
         proposals.submit(leader, 0);
@@ -113,7 +119,7 @@ class PendingProposalsTest {
     }
 
     @Test
-    void a_call_may_have_been_executed_if_its_session_ended_in_slots_that_were_skipped() {
+    void a_call_may_have_been_executed_if_its_session_expired_in_skipped_slots() {
         ProposeCall<String> before = added();
         openSession();
         proposals.submit(leader, 0);
@@ -128,7 +134,7 @@ class PendingProposalsTest {
     }
 
     @Test
-    void a_node_is_not_idle_until_its_call_is_answered() {
+    void a_node_is_not_idle_until_its_call_completes() {
         added();
         assertThat(proposals.isIdle()).isFalse();
         openSession();
@@ -139,7 +145,7 @@ class PendingProposalsTest {
     }
 
     @Test
-    void what_is_refused_for_want_of_room_has_never_left() {
+    void a_full_disk_fails_only_the_calls_that_have_not_been_sent() {
         ProposeCall<String> left = added();
         openSession();
         proposals.submit(leader, 0);
@@ -177,7 +183,7 @@ class PendingProposalsTest {
 
     @Test
     @Timeout(60)
-    void calls_that_expire_while_nobody_leads_are_not_kept() {
+    void calls_that_expire_while_there_is_no_leader_are_not_retained() {
         PendingProposals.Target nobody = new PendingProposals.Target() {
             @Override
             public boolean exists() {
@@ -186,7 +192,7 @@ class PendingProposalsTest {
 
             @Override
             public void send(Command command, @Nullable ProposeCall<?> call) {
-                throw new AssertionError("nobody leads");
+                throw new AssertionError("there is no leader");
             }
         };
         WeakReference<byte[]> unnumbered = addOne();
@@ -202,7 +208,7 @@ class PendingProposalsTest {
 
     @Test
     @Timeout(60)
-    void a_call_that_was_answered_is_not_kept() {
+    void a_completed_call_is_not_retained() {
         WeakReference<byte[]> answered = addOne();
         openSession();
         proposals.submit(leader, 0);

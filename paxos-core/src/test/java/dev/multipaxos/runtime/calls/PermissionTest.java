@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 class PermissionTest {
 
     @Test
-    void a_refusal_names_the_client_and_what_it_may_not_do() {
+    void a_refusal_names_the_client_and_the_denied_action() {
         Caller billing = new Caller("billing", (client, action) -> client.equals("billing") && action == Action.READ);
         assertThat(Permission.refusal(billing, Action.READ)).isNull();
         assertThat(Permission.refusal(billing, Action.PROPOSE))
@@ -19,7 +19,7 @@ class PermissionTest {
     }
 
     @Test
-    void an_authorizer_that_throws_refuses_and_its_words_have_a_bound() {
+    void an_authorizer_that_throws_denies_the_request_with_a_truncated_message() {
         Caller anybody = new Caller("billing", (client, action) -> {
             Thread.currentThread().interrupt();
             throw new IllegalStateException("x".repeat(10_000));
@@ -27,6 +27,8 @@ class PermissionTest {
         assertThat(Permission.refusal(anybody, Action.READ))
                 .startsWith("the authorizer of this member fails over client billing: ")
                 .hasSize(500);
-        assertThat(Thread.interrupted()).as("what it has left behind").isFalse();
+        assertThat(Thread.interrupted())
+                .as("the interrupt flag that the authorizer set")
+                .isFalse();
     }
 }

@@ -27,22 +27,22 @@ class PiecesTest {
     }
 
     @Test
-    void a_piece_is_a_part_of_what_was_sent() throws WireException {
+    void a_piece_shares_the_array_of_the_received_frame() throws WireException {
         Bytes frame = Commands.encode(List.of(command(1, 100), command(2, 100)));
         assertThat(onlyPiece(frame).array()).isSameAs(frame.array());
     }
 
     @Test
-    void a_few_bytes_that_may_enter_do_not_keep_all_that_was_sent() throws WireException {
+    void a_small_piece_is_copied_so_that_it_does_not_retain_a_large_frame() throws WireException {
         Bytes frame = Commands.encode(List.of(command(1, 10), command(2, 5_000)));
         Bytes piece = onlyPiece(frame);
         assertThat(piece.array()).hasSize(piece.length());
         assertThat(piece).isEqualTo(Commands.encode(List.of(command(1, 10))));
     }
 
-    /** Each piece holds whole commands, and as many as fit; what is refused parts them. */
+    /** Each piece holds as many complete commands as fit. A refused command ends the current piece. */
     @Test
-    void commands_are_cut_where_a_piece_is_full_or_one_is_refused() throws WireException {
+    void a_new_piece_starts_when_a_piece_is_full_or_a_command_is_refused() throws WireException {
         int one = Commands.encode(List.of(command(1, 100))).length();
         List<Command> sent = List.of(
                 command(1, 100),
@@ -68,7 +68,7 @@ class PiecesTest {
     }
 
     @Test
-    void every_piece_is_as_full_as_the_first_one() throws WireException {
+    void later_pieces_hold_as_many_commands_as_the_first() throws WireException {
         Bytes frame = Commands.encode(Collections.nCopies(6, command(1, 100)));
         Pieces pieces = Pieces.of(new CommandReader(frame), frame.length() / 3, command -> null);
         assertThat(pieces.pieces()).extracting(Pieces.Piece::count).containsExactly(2, 2, 2);

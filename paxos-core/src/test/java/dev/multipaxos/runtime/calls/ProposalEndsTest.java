@@ -18,16 +18,16 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** How a call of the application ends, and what is said to a leader elsewhere until then. */
+/** Tests how an application's call completes, and which commands are sent to a remote leader until then. */
 class ProposalEndsTest {
-    private static final long BEGUN = 7_000_000_000_000L; // a clock need not begin at 0
+    private static final long BEGUN = 7_000_000_000_000L; // A monotonic clock need not start at 0.
     private static final long RETRY_NANOS = 1_000;
     private static final long THIRD_OF_TIMEOUT_NANOS = SessionRules.STANDARD.timeoutMillis() * 1_000_000 / 3;
     private static final long NONCE = -5;
     private static final long SESSION = 77;
     private static final long FORWARD = 3;
 
-    /** Takes everything in one forward, and says nothing more. */
+    /** A leader that receives all commands in one forwarded message and never responds. */
     private final class Leader implements PendingProposals.Target {
         @Override
         public boolean exists() {
@@ -52,7 +52,7 @@ class ProposalEndsTest {
     private final Room room = new Room(100, 1_000);
     private final Bookmark bookmark = new Bookmark();
     private final List<Command> sent = new ArrayList<>();
-    private long nanos; // since the beginning
+    private long nanos; // The time since BEGUN.
 
     private ProposeCall<String> add(long deadline) {
         assertThat(room.enter(1, 1)).isTrue();
@@ -61,7 +61,7 @@ class ProposalEndsTest {
         return call;
     }
 
-    /** {@return what a turn at this time sends} */
+    /** {@return the commands that a turn of the event loop sends at the given time} */
     private List<Command> turn(long at) {
         nanos = at;
         sent.clear();
@@ -69,7 +69,7 @@ class ProposalEndsTest {
         return List.copyOf(sent);
     }
 
-    /** {@return the first call, which has left as command 1 of a session that was opened for it} */
+    /** {@return the first call, after it has been sent as command 1 of a newly opened session} */
     private ProposeCall<String> away(long deadline) {
         ProposeCall<String> call = add(deadline);
         assertThat(turn(0)).extracting(Command::kind).containsExactly(Command.Kind.OPEN);
@@ -92,7 +92,7 @@ class ProposalEndsTest {
     }
 
     @Test
-    void an_answer_raises_the_bookmark_and_is_acknowledged_with_the_next_command() {
+    void a_result_advances_the_bookmark_and_is_acknowledged_with_the_next_command() {
         ProposeCall<String> call = away(100);
         outcomes.executes(12);
         end(command(1, 1), Status.OK);
@@ -100,13 +100,13 @@ class ProposalEndsTest {
         assertThat(call.mayBeInSkippedSlots()).isFalse();
         assertThat(bookmark.slot()).isEqualTo(12);
         assertThat(outcomes.answeredUpTo()).isEqualTo(12);
-        assertThat(mailbox.drain()).as("the session goes on").isEmpty();
+        assertThat(mailbox.drain()).as("the session stays open").isEmpty();
         add(100);
         assertThat(turn(1)).containsExactly(command(2, 2));
     }
 
     @Test
-    void the_loop_is_told_when_its_own_session_is_opened_or_gone_and_of_no_other() {
+    void the_loop_is_notified_only_when_its_own_session_opens_or_expires() {
         add(100);
         Command open = turn(0).get(0);
         end(new Command(Command.Kind.OPEN, NONCE - 1, 0, 0, Bytes.EMPTY), Status.OK);
@@ -121,7 +121,7 @@ class ProposalEndsTest {
     }
 
     @Test
-    void each_call_fails_at_its_own_deadline_and_says_whether_it_has_left() {
+    void each_call_fails_at_its_own_deadline_with_an_unknown_outcome_only_if_it_was_sent() {
         ProposeCall<String> left = away(100);
         ProposeCall<String> here = add(200);
         assertThat(proposals.sweep(BEGUN + 99)).isFalse();
@@ -136,7 +136,7 @@ class ProposalEndsTest {
     }
 
     @Test
-    void a_call_that_a_leader_has_refused_waits_a_while_and_counts_as_never_sent() {
+    void a_call_refused_by_the_leader_is_retried_after_a_delay_and_counts_as_never_sent() {
         ProposeCall<String> call = away(100);
         proposals.forwardRefused(FORWARD, BEGUN + 50);
         assertThat(turn(49)).isEmpty();
@@ -147,7 +147,7 @@ class ProposalEndsTest {
     }
 
     @Test
-    void another_leader_is_sent_every_open_command_at_once_and_once() {
+    void a_new_leader_immediately_receives_each_pending_command_once() {
         away(100);
         proposals.forwardRefused(FORWARD, BEGUN + 50);
         add(100);
@@ -157,7 +157,7 @@ class ProposalEndsTest {
     }
 
     @Test
-    void a_command_is_sent_again_after_the_time_for_it_and_then_after_twice_as_long() {
+    void a_command_is_resent_after_the_retry_interval_and_then_after_twice_the_interval() {
         away(100 * RETRY_NANOS);
         List<Long> again = new ArrayList<>();
         for (long at = 1; at < 4 * RETRY_NANOS; at++) {
@@ -170,7 +170,7 @@ class ProposalEndsTest {
     }
 
     @Test
-    void a_call_that_has_a_number_and_is_with_no_leader_is_refused_for_want_of_room() {
+    void a_full_disk_also_fails_a_sequenced_call_that_no_leader_holds() {
         ProposeCall<String> numbered = away(100);
         proposals.forwardRefused(FORWARD, BEGUN + 50);
         add(100);
@@ -180,7 +180,7 @@ class ProposalEndsTest {
     }
 
     @Test
-    void a_session_is_kept_alive_when_it_has_said_nothing_for_a_third_of_its_time() {
+    void a_keep_alive_is_sent_after_a_session_is_idle_for_a_third_of_its_timeout() {
         away(100);
         end(command(1, 1), Status.OK);
         add(100);
@@ -192,7 +192,7 @@ class ProposalEndsTest {
     }
 
     @Test
-    void a_session_that_may_lapse_does_so_in_silence_and_the_next_call_asks_for_another_at_once() {
+    void a_session_that_may_lapse_sends_no_keep_alive_and_the_next_call_opens_a_new_one() {
         proposals.letSessionLapse();
         away(100);
         end(command(1, 1), Status.OK);
@@ -202,7 +202,7 @@ class ProposalEndsTest {
     }
 
     @Test
-    void a_session_that_is_lost_ends_its_calls_and_the_next_call_asks_for_another_at_once() {
+    void a_lost_session_fails_its_calls_and_the_next_call_opens_a_new_one() {
         ProposeCall<String> call = away(100);
         proposals.onLost(SESSION);
         assertFailed(call, PaxosException.SessionExpired.class);

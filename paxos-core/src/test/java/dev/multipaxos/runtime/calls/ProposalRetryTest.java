@@ -13,7 +13,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** A member's own commands keep their retry delays, window and budgets through hundreds of failures. */
+/** Tests that retry delays, the window and the budgets for local commands stay correct over hundreds of failures. */
 class ProposalRetryTest implements PendingProposals.Target {
 
     private static final int FAILURES = 300;
@@ -47,7 +47,7 @@ class ProposalRetryTest implements PendingProposals.Target {
         return new ProposeCall<>(room, payload, Codec.bytes(), now + 1_000_000 * RETRY_NANOS);
     }
 
-    /** {@return what one turn of the event loop sends after the given time} */
+    /** {@return the commands that a turn of the event loop sends after the given delay} */
     private List<Command> turnAfter(long nanos) {
         now += nanos;
         forward++;
@@ -67,10 +67,10 @@ class ProposalRetryTest implements PendingProposals.Target {
     }
 
     @Test
-    void unanswered_requests_are_retried_32_intervals_apart_and_the_next_session_starts_with_one() {
+    void the_retry_backoff_is_capped_at_32_intervals_and_resets_for_a_new_session() {
         for (long id = 1; id <= 2; id++) {
             proposals.add(call(Bytes.utf8("x")));
-            assertRetriesWithBackoff(FAILURES); // These open the session.
+            assertRetriesWithBackoff(FAILURES); // These are the retries of the request that opens the session.
 
             proposals.onOpened(NONCE, id);
             assertRetriesWithBackoff(FAILURES);
@@ -117,7 +117,7 @@ class ProposalRetryTest implements PendingProposals.Target {
     }
 
     @Test
-    void the_forwarding_budget_is_exact_after_hundreds_of_calls_have_ended_or_come_back() {
+    void the_forwarding_budget_is_exact_after_hundreds_of_calls_have_expired_or_been_returned() {
         Forwarded forwarded = new Forwarded();
         Bytes megabyte = Bytes.wrap(new byte[1 << 20]);
 

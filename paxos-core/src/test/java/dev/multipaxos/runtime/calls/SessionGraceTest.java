@@ -35,7 +35,10 @@ import java.util.function.Consumer;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** A single leader with the real batcher and session table. The test controls its clocks, its disk and its apply thread. */
+/**
+ * Tests session expiry after outages, on a single leader with the real batcher and session table. The test controls the
+ * clocks, the disk and the apply thread.
+ */
 class SessionGraceTest {
     private static final int IDS_PER_BATCH = 10;
     private static final int BATCH_BYTES = IDS_PER_BATCH * Commands.OVERHEAD_BYTES;
@@ -153,7 +156,7 @@ class SessionGraceTest {
         }
     }
 
-    /** Lets time pass with a turn every second, in which neither the disk nor the apply thread makes progress. */
+    /** Advances the time with one turn per second, while the disk and the apply thread make no progress. */
     private void pass(long duration) {
         for (long left = duration; left > 0; left -= 1_000) {
             millis += 1_000;
@@ -195,7 +198,7 @@ class SessionGraceTest {
     }
 
     @Test
-    void one_batch_covers_an_outage_of_any_length() {
+    void one_batch_renews_the_sessions_after_an_outage_of_any_length() {
         open(IDS_PER_BATCH);
         restartAfter(10_000 * HOUR);
         command();
@@ -267,7 +270,7 @@ class SessionGraceTest {
     }
 
     @Test
-    void a_session_that_is_opened_in_a_slot_which_is_not_executed_yet_is_renewed_too() {
+    void a_session_opened_in_a_slot_that_is_not_yet_executed_is_also_renewed() {
         batcher.add(new Command(Command.Kind.OPEN, -1, 0, 0, Bytes.EMPTY), null);
         turn();
         sync();
@@ -278,7 +281,7 @@ class SessionGraceTest {
     }
 
     @Test
-    void time_in_which_the_leader_refuses_proposals_does_not_count_even_if_its_clock_is_read_rarely() {
+    void time_without_proposals_does_not_count_toward_expiry_even_if_the_clock_is_read_rarely() {
         StampClock clock =
                 new StampClock(() -> millis, () -> millis, sessions::logTimeMillis, () -> Long.MAX_VALUE, () -> {});
         clock.readRarely();
@@ -291,7 +294,7 @@ class SessionGraceTest {
     }
 
     @Test
-    void a_disk_that_needs_ten_seconds_for_every_slot_still_gets_to_the_commands() {
+    void commands_are_still_proposed_if_the_disk_takes_ten_seconds_per_slot() {
         open(1);
         restartAfter(HOUR);
         batcher.add(STRANGER, null);
@@ -317,7 +320,7 @@ class SessionGraceTest {
     }
 
     @Test
-    void a_client_that_speaks_again_regains_its_grace_and_the_leader_falls_silent() {
+    void a_keep_alive_restores_the_full_timeout_and_cancels_the_expiry_timer() {
         open(1);
         Command keepAlive = new Command(Command.Kind.KEEP_ALIVE, sessions.ids().get(0), 0, 0, Bytes.EMPTY);
         for (int round = 0; round < 3; round++) {
@@ -336,7 +339,7 @@ class SessionGraceTest {
     }
 
     @Test
-    void repeated_outages_end_a_session_after_a_timeout_of_available_time() {
+    void a_session_expires_across_repeated_outages_once_the_uptime_adds_up_to_its_timeout() {
         open(1);
         for (int outage = 1; outage <= 3; outage++) {
             assertThat(sessions.count()).isOne();
@@ -352,7 +355,7 @@ class SessionGraceTest {
 
     /** Earlier versions ignore the marker: they touch the session of every command. */
     @Test
-    void a_member_that_ignores_the_marker_reaches_the_same_table() throws IOException {
+    void a_member_that_ignores_the_marker_reaches_the_same_session_table() throws IOException {
         for (int outage = 0; outage < 5; outage++) {
             open(3);
             pass(40_000);

@@ -21,14 +21,17 @@ import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-/** An operator reads what a member has written, from whatever version that is. */
+/** Tests the text form of a status, which an operator's tool must be able to read from a member of any version. */
 class StatusTextTest {
 
-    /** What is told in another way: by a value with a limit, or not at all, since who has stopped answers nobody. */
+    /**
+     * The setters that the test does not call by reflection. They take restricted values, or their values are not
+     * transmitted: a failed node, for example, does not respond to requests.
+     */
     private static final Set<String> OTHERWISE = Set.of("failure", "members", "quorums", "build");
 
     @Test
-    void everything_that_a_status_says_arrives() throws Exception {
+    void every_status_field_survives_a_round_trip() throws Exception {
         NodeStatusBuilder builder =
                 NodeStatus.builder().members(List.of(1, 2, 9), true).quorums(3, 1);
         int next = 2;
@@ -68,14 +71,14 @@ class StatusTextTest {
                     setter.getName().equals("transfers")
                             ? List.of(new SnapshotTransfer(1, 2, 3, 4, 5), new SnapshotTransfer(2, 3, 4, 5, 6))
                             : List.of(number, number + 1);
-                default -> throw new AssertionError("give " + setter + " a value");
+                default -> throw new AssertionError("the test needs a sample value for " + setter);
             };
         }
         setter.invoke(builder, value);
     }
 
     @Test
-    void what_a_later_version_adds_is_passed_over_and_what_an_earlier_one_lacks_is_empty() {
+    void unknown_fields_are_ignored_and_missing_fields_are_empty() {
         NodeStatus read = StatusText.read("role LEADER\nnode 3\ndiskLevel PLENTY\nmood good");
 
         assertThat(read.node()).isEqualTo(3);

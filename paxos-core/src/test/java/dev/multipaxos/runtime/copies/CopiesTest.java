@@ -12,7 +12,7 @@ import java.util.OptionalLong;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-/** Node 1 compares itself with others. */
+/** Tests how node 1 compares its digests with those of the other members. */
 class CopiesTest {
 
     private static final long PROGRAM = 17;
@@ -78,19 +78,19 @@ class CopiesTest {
     }
 
     @Test
-    void a_member_stops_when_most_of_all_members_have_come_to_something_else() {
+    void a_member_stops_when_a_majority_of_all_members_agrees_on_a_different_digest() {
         agree();
         own(20, 6);
         other(2, 20, 7);
         other(3, 20, 7);
-        assertThat(stops).as("two of four are no majority").isEmpty();
+        assertThat(stops).as("two of four are not a majority").isEmpty();
         other(4, 20, 7);
         assertThat(stops).hasSize(1);
         assertThat(named).isEmpty();
     }
 
     @Test
-    void a_member_that_was_set_to_a_snapshot_has_to_agree_again_first() {
+    void a_member_that_restored_a_snapshot_only_reports_divergence_until_it_has_agreed_again() {
         agree();
         copies.restored();
         own(20, 6);
@@ -102,12 +102,12 @@ class CopiesTest {
     }
 
     @Test
-    void two_and_two_that_differ_name_each_other_and_nobody_stops() {
+    void an_even_split_is_reported_and_stops_no_member() {
         agree();
         own(20, 6);
         other(2, 20, 6);
         other(3, 20, 7);
-        assertThat(named).as("the last one may decide it").isEmpty();
+        assertThat(named).as("the last member's digest may still break the tie").isEmpty();
         other(4, 20, 7);
         assertThat(named).hasSize(1);
         assertThat(named.get(0)).contains("nodes [1, 2] came to 6, [3, 4] came to 7", "No majority agrees");
@@ -115,7 +115,7 @@ class CopiesTest {
     }
 
     @Test
-    void a_member_that_is_away_counts_all_the_same_and_is_waited_for_only_a_while() {
+    void an_offline_member_counts_toward_the_majority_but_is_awaited_only_until_a_timeout() {
         agree();
         own(20, 6);
         other(2, 20, 7);
@@ -124,7 +124,7 @@ class CopiesTest {
         assertThat(named).isEmpty();
         pass(1);
         assertThat(named).hasSize(1);
-        other(4, 20, 7); // late, and a majority after all
+        other(4, 20, 7); // This late digest completes a majority.
         assertThat(stops).hasSize(1);
     }
 
@@ -139,7 +139,7 @@ class CopiesTest {
     }
 
     @Test
-    void a_node_that_is_no_member_yet_compares_itself_too() {
+    void a_node_that_is_not_yet_a_member_also_checks_for_divergence() {
         holders = Set.of(2, 3, 4);
         for (long upTo = 10; upTo <= 20; upTo += 10) {
             for (int node = 2; node <= 4; node++) {
@@ -152,7 +152,7 @@ class CopiesTest {
     }
 
     @Test
-    void members_that_run_another_program_stop_nobody_and_are_not_named() {
+    void digests_from_a_different_build_cause_no_stop_and_no_report() {
         agree();
         own(20, 6);
         for (int node = 2; node <= 4; node++) {
@@ -164,7 +164,7 @@ class CopiesTest {
     }
 
     @Test
-    void a_member_goes_on_that_has_never_agreed_in_this_life_or_does_not_know_its_classes() {
+    void a_diverged_member_keeps_running_if_it_never_agreed_since_startup_or_its_build_is_unknown() {
         own(10, 6);
         for (int node = 2; node <= 4; node++) {
             other(node, 10, 7);
@@ -182,7 +182,7 @@ class CopiesTest {
     }
 
     @Test
-    void the_same_difference_is_named_once_an_hour() {
+    void the_same_divergence_is_reported_once_an_hour() {
         agree();
         for (long i = 2; i < 1_000; i++) {
             own(10 * i, 6);
@@ -200,7 +200,7 @@ class CopiesTest {
     }
 
     @Test
-    void a_member_that_lags_is_compared_with_what_the_others_have_said_before() {
+    void a_lagging_member_is_compared_with_the_digests_that_peers_sent_earlier() {
         agree();
         for (int node = 2; node <= 4; node++) {
             for (long upTo = 20; upTo <= 60; upTo += 10) {
@@ -216,13 +216,13 @@ class CopiesTest {
     }
 
     @Test
-    void a_member_says_what_it_came_to() {
+    void a_member_sends_its_digest_when_an_interval_ends() {
         own(10, 5);
         assertThat(said).containsExactly(interval(10, 5).digest(PROGRAM));
     }
 
     @Test
-    void the_first_other_answer_is_looked_for_in_what_a_member_says_that_disagrees() {
+    void the_first_differing_result_is_located_with_the_digest_of_the_disagreeing_member() {
         own(10, 6);
         other(2, 10, 6);
         other(3, 10, 6);
@@ -233,7 +233,7 @@ class CopiesTest {
     }
 
     @Test
-    void states_are_compared_though_the_answers_are_the_same() {
+    void diverged_states_are_detected_even_if_the_results_are_equal() {
         for (long upTo = 10; upTo <= 20; upTo += 10) {
             for (int node = 2; node <= 4; node++) {
                 copies.onSaid(node, withState(upTo, 10).digest(PROGRAM), nowNanos);

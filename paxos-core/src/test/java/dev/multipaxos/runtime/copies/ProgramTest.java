@@ -20,7 +20,7 @@ class ProgramTest {
     @TempDir
     private Path place;
 
-    /** Stands for an application's. */
+    /** Represents an application's state machine class. */
     static final class Deployed {}
 
     private static void entry(ZipOutputStream out, String name, byte[] content) throws IOException {
@@ -41,7 +41,7 @@ class ProgramTest {
         return jar;
     }
 
-    /** A state machine out of a jar, as a server for applications loads it. */
+    /** Returns the fingerprint of a state machine that is loaded from a jar, as in an application server. */
     private static Program of(Path jar) throws Exception {
         try (URLClassLoader loader = new URLClassLoader(new URL[] {jar.toUri().toURL()}, null)) {
             return Program.of(loader.loadClass(Deployed.class.getName()), 0);
@@ -49,7 +49,7 @@ class ProgramTest {
     }
 
     @Test
-    void another_class_makes_another_program_and_another_place_does_not() throws Exception {
+    void the_fingerprint_depends_on_the_classes_of_a_jar_but_not_on_its_location() throws Exception {
         Path first = jar("first release.jar", "one");
         Program program = of(first);
         assertThat(program.isKnown()).isTrue();
@@ -58,17 +58,17 @@ class ProgramTest {
     }
 
     @Test
-    void another_version_of_the_application_makes_another_program() {
+    void the_fingerprint_depends_on_the_application_version() {
         assertThat(Program.of(ProgramTest.class, 1)).isEqualTo(Program.of(ProgramTest.class, 1));
         assertThat(Program.of(ProgramTest.class, 2)).isNotEqualTo(Program.of(ProgramTest.class, 1));
     }
 
     @Test
-    void a_class_from_nowhere_is_of_a_program_that_is_not_known() {
+    void a_class_without_a_code_source_has_an_unknown_fingerprint() {
         assertThat(Program.of(String.class, 1).isKnown()).isFalse();
     }
 
-    /** {@return the program of a state machine whose loader looks at another place, too} */
+    /** {@return the fingerprint of a state machine whose class loader has a second class path entry} */
     private static Program of(Path jar, Path library) throws Exception {
         URL[] places = {jar.toUri().toURL(), library.toUri().toURL()};
         try (URLClassLoader loader = new URLClassLoader(places, null)) {
@@ -83,7 +83,7 @@ class ProgramTest {
     }
 
     @Test
-    void the_classes_in_a_directory_of_the_loader_count_by_name_and_content_and_nothing_else_does() throws Exception {
+    void only_the_names_and_contents_of_class_files_in_a_directory_affect_the_fingerprint() throws Exception {
         Path jar = jar("application.jar", "one");
         Program program = of(jar, directory("first", "A.class", "one"));
         assertThat(program.isKnown()).isTrue();
@@ -95,7 +95,7 @@ class ProgramTest {
     }
 
     @Test
-    void a_class_counts_though_it_is_the_last_of_a_long_list_in_a_large_jar() throws Exception {
+    void the_last_class_of_a_jar_with_a_large_directory_affects_the_fingerprint() throws Exception {
         Path jar = jar("application.jar", "one");
         Program program = of(jar, library("first.jar", "one"));
         assertThat(program.isKnown()).isTrue();

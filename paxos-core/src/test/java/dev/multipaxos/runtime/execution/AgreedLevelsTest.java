@@ -12,7 +12,7 @@ class AgreedLevelsTest {
     private final AgreedLevels levels = new AgreedLevels(4, new Levels(1, 7, 3 << 20, 0));
 
     @Test
-    void what_was_once_said_stays() {
+    void feature_levels_never_decrease() {
         levels.raise(10, new Levels(1, 5, 0, 0).encode());
         levels.raise(11, new Levels(1, 3, 2 << 20, 0).encode());
 
@@ -20,7 +20,7 @@ class AgreedLevelsTest {
     }
 
     @Test
-    void who_comes_to_what_he_cannot_read_says_what_to_start() {
+    void a_node_that_does_not_support_the_new_levels_fails_and_names_each_requirement() {
         assertThatThrownBy(() -> levels.raise(10, new Levels(2, 8, 4 << 20, 8 << 20).encode()))
                 .hasMessageContaining(
                         "node 4 runs version 7 of the application, and the cluster has gone on to version 8")
@@ -33,13 +33,13 @@ class AgreedLevelsTest {
     }
 
     @Test
-    void levels_that_are_none_stop_the_node() {
+    void malformed_levels_stop_the_node() {
         assertThatThrownBy(() -> levels.raise(10, Bytes.utf8("version 3")))
                 .hasMessageContaining("slot 10 is chosen, but its levels cannot be read");
     }
 
     @Test
-    void only_what_is_lacking_is_named() {
+    void the_message_names_only_the_unsupported_levels() {
         assertThat(levels.lack(new Levels(1, 7, 3 << 20, 8 << 20)))
                 .startsWith("runs with Limits.frameBytes")
                 .doesNotContain("; it ");

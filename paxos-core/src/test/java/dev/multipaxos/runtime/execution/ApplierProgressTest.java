@@ -28,10 +28,10 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-/** Who hears of a slot that is executed, and when. */
+/** Tests which components are notified of an executed slot, and when. */
 class ApplierProgressTest {
 
-    /** Notes what it is told. */
+    /** Records the notifications that it receives. */
     private final class Noted implements Awaiting, NodeMeter {
         @Override
         public void executes(long slot) {
@@ -92,7 +92,7 @@ class ApplierProgressTest {
         apply.work(Integer.MAX_VALUE);
     }
 
-    /** {@return the slot at which a read runs that waits for this one} */
+    /** {@return the slot at which a read runs if it waits for the given slot} */
     private CompletableFuture<Long> read(long slot) {
         Room room = new Room(1, 0);
         assertThat(room.enter(1, 0)).isTrue();
@@ -113,7 +113,7 @@ class ApplierProgressTest {
     }
 
     @Test
-    void those_who_wait_and_those_who_measure_hear_of_each_slot_and_answers_leave_together() {
+    void callers_and_meters_are_notified_of_each_slot_and_results_are_flushed_together() {
         meters.add(new Noted());
         meters.forced(meters.force());
         execute(1, 2);
@@ -125,7 +125,7 @@ class ApplierProgressTest {
     }
 
     @Test
-    void a_long_run_of_slots_is_told_of_before_its_end() {
+    void progress_is_published_during_a_long_run_of_slots() {
         List<Long> published = new ArrayList<>();
         execute(1, 100);
         apply.run(() -> published.add(apply.executedUpTo()));
@@ -135,7 +135,7 @@ class ApplierProgressTest {
     }
 
     @Test
-    void the_loop_is_woken_for_progress_unless_it_wants_to_find_out_itself() {
+    void the_loop_is_woken_on_progress_unless_it_has_disabled_wakeups() {
         execute(1, 1);
         work();
         assertThat(mailbox.hasMail()).isTrue();
@@ -160,7 +160,7 @@ class ApplierProgressTest {
     }
 
     @Test
-    void a_watch_looks_again_when_something_has_changed() throws IOException {
+    void a_watch_is_evaluated_again_after_a_snapshot_is_installed() throws IOException {
         List<Long> looked = new ArrayList<>();
         apply.watch(at -> looked.add(at.slot()));
         apply.install(snapshot(1));
@@ -169,11 +169,11 @@ class ApplierProgressTest {
     }
 
     @Test
-    void a_witness_keeps_a_snapshot_of_slots_that_it_has_gone_through_and_does_so_once() throws IOException {
+    void a_witness_keeps_a_snapshot_of_already_executed_slots_only_once() throws IOException {
         SnapshotStore.Id id = snapshot(3);
         execute(1, 3);
         work();
-        assertThat(apply.covered()).as("it has no snapshot yet").isZero();
+        assertThat(apply.covered()).as("the witness has no snapshot yet").isZero();
         apply.install(id);
         apply.install(id);
         work();

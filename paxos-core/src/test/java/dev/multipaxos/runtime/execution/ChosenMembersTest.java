@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
 
 class ChosenMembersTest {
 
-    /** Keeps what it is given, and nothing of its own. */
+    /** Stores the library's entries and has no application state. */
     private static final class Store implements DurableStateMachine<Bytes, Bytes> {
         private final Map<Bytes, Entry> entries = new HashMap<>();
         private long slot;
@@ -65,7 +65,7 @@ class ChosenMembersTest {
 
     private final Store store = new Store();
 
-    /** Starts on what the store holds, as a node does that was founded alone. */
+    /** Opens the store as a node that was bootstrapped as the only member. */
     private Execution<Bytes, Bytes> open(ChosenMembers members) throws IOException {
         Execution<Bytes, Bytes> execution = new Execution<>(
                 store,
@@ -78,9 +78,12 @@ class ChosenMembersTest {
         return execution;
     }
 
-    /** What the store has executed is not read again: without it a node would go on with the founders. */
+    /**
+     * Slots that the store has executed are not replayed. Unless the membership is stored, a restarted node would use
+     * the initial members.
+     */
     @Test
-    void a_state_machine_with_a_store_of_its_own_keeps_who_decides() throws IOException {
+    void a_durable_state_machine_keeps_the_membership_across_a_restart() throws IOException {
         ChosenMembers before = new ChosenMembers(Configuration.majority(1));
         Execution<Bytes, Bytes> execution = open(before);
         Configuration next = new Configuration(Quorums.majority(2), List.of(new Voter(1, 100), new Voter(2, 200)));

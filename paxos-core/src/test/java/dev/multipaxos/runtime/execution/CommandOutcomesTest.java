@@ -19,14 +19,14 @@ import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** What whoever waits for a command is told of it. */
+/** Tests the status and result that the caller of a command receives. */
 class CommandOutcomesTest {
-    private static final long SESSION = 1L << 20; // the first that is opened in slot 1
+    private static final long SESSION = 1L << 20; // The first session opened in slot 1.
 
-    /** Answers the command itself, and null to an empty one. */
+    /** Returns the command as its result, or null for an empty command. */
     private static final class Echo implements StateMachine<String, String> {
         @Override
-        @SuppressWarnings("NullAway") // an application may answer null
+        @SuppressWarnings("NullAway") // An application may return null.
         public String apply(Context at, String command) {
             return command.isEmpty() ? null : command;
         }
@@ -67,7 +67,7 @@ class CommandOutcomesTest {
     }
 
     @Test
-    void a_session_is_kept_alive_and_closed_as_long_as_it_is_there() {
+    void keep_alive_and_close_succeed_only_while_the_session_exists() {
         assertEnds(Command.Kind.KEEP_ALIVE, 0, 0, Status.OK);
         assertEnds(Command.Kind.CLOSE, 0, 0, Status.OK);
         assertEnds(Command.Kind.KEEP_ALIVE, 0, 0, Status.SESSION_EXPIRED);
@@ -75,14 +75,14 @@ class CommandOutcomesTest {
     }
 
     @Test
-    void a_command_that_is_not_executed_is_told_why() {
+    void a_command_that_is_not_executed_gets_a_status_with_the_reason() {
         assertEnds(Command.Kind.APPLY, 2, 2, Status.OK);
         assertEnds(Command.Kind.APPLY, 1, 1, Status.ALREADY_ACKNOWLEDGED);
         assertEnds(Command.Kind.APPLY, 2L + SessionRules.STANDARD.window(), 2, Status.OUTSIDE_WINDOW);
     }
 
     @Test
-    void null_is_answered_as_its_codec_writes_it_and_nothing_else_is() {
+    void only_a_null_result_gets_the_null_encoding_of_the_codec() {
         assertThat(execute(Command.Kind.APPLY, SESSION, 1, 1, ""))
                 .extracting(Result::payload)
                 .containsExactly(Codec.utf8().encodeNull());

@@ -15,7 +15,10 @@ import java.io.InputStream;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Answers whose codec calls itself for each level: how deep it gets depends on the thread, and on what is compiled by then. */
+/**
+ * Tests results whose codec recurses once per nesting level. The depth that it can reach depends on the thread's stack
+ * and on JIT compilation.
+ */
 class DeepAnswersTest {
     private static final int LEVELS = 20_000;
 
@@ -41,7 +44,7 @@ class DeepAnswersTest {
         return levels == 0 ? 0 : 1 + bytes(levels - 1);
     }
 
-    /** {@return how many commands of one log take effect where the thread that executes has so much stack} */
+    /** {@return the number of commands of a fixed log that are applied on a thread with the given stack size} */
     private static int applied(long stackBytes) throws InterruptedException {
         Deep machine = new Deep();
         Codec<Integer> answers = Codec.of(levels -> new byte[bytes(levels)], bytes -> bytes.length);
@@ -68,7 +71,7 @@ class DeepAnswersTest {
     }
 
     @Test
-    void members_whose_threads_have_less_stack_execute_the_same_commands() throws InterruptedException {
+    void members_with_different_stack_sizes_execute_the_same_commands() throws InterruptedException {
         assertThat(applied(256 << 10)).isEqualTo(applied(32 << 20));
     }
 }

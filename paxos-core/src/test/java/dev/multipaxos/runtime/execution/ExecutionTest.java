@@ -22,7 +22,7 @@ class ExecutionTest {
     private static final Bytes DONE = Bytes.wrap(new byte[] {1});
     private static final int BATCH = 64;
 
-    /** Makes nothing: what is allocated is the library's. */
+    /** Allocates no objects, so all measured allocations are the library's. */
     private static final class Constant implements StateMachine<Bytes, Bytes> {
         @Override
         public Bytes apply(Context at, Bytes command) {
@@ -54,7 +54,7 @@ class ExecutionTest {
         execution.execute(++slot, new Value.Batch(1_000, Commands.encode(commands)), Outcomes.NONE);
     }
 
-    /** Batches of commands that take turns in the sessions, {@code first} of each session on. */
+    /** Creates batches whose commands cycle through the sessions. Each session starts at sequence {@code first}. */
     private List<Value> batches(int count, long first) {
         List<Value> batches = new ArrayList<>();
         for (int i = 0; i < count; i++) {
@@ -73,7 +73,7 @@ class ExecutionTest {
         return batches;
     }
 
-    /** {@return how many bytes a command costs} */
+    /** {@return the bytes allocated per command} */
     private double allocated(int sessionCount) {
         open(sessionCount);
         batches(100, 1).forEach(batch -> execution.execute(++slot, batch, Outcomes.NONE));
@@ -85,14 +85,14 @@ class ExecutionTest {
         return (Allocation.bytes() - before) / (100.0 * BATCH);
     }
 
-    /** 24 bytes are its payload as a value, for the codec; the rest is what each batch needs. */
+    /** The object that passes the payload to the codec takes 24 bytes. The rest covers the overhead per batch. */
     @Test
-    void a_command_is_executed_without_an_object_but_its_payload() {
+    void executing_a_command_allocates_only_its_payload_object() {
         assertThat(allocated(1)).isLessThan(32);
     }
 
     @Test
-    void whose_command_it_is_costs_no_object_either() {
+    void switching_between_sessions_allocates_no_additional_object() {
         assertThat(allocated(16)).isLessThan(32);
     }
 }

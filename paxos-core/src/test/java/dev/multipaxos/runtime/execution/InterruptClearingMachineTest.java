@@ -32,7 +32,7 @@ class InterruptClearingMachineTest {
 
     @ParameterizedTest
     @MethodSource("methods")
-    void every_method_is_forwarded_and_leaves_no_flag_even_if_it_throws(Method method) {
+    void every_method_is_forwarded_and_clears_the_interrupt_flag_even_if_it_throws(Method method) {
         Object[] arguments = Stream.of(method.getParameterTypes())
                 .map(type -> type == long.class ? (Object) 0L : null)
                 .toArray();
@@ -44,7 +44,7 @@ class InterruptClearingMachineTest {
     }
 
     @Test
-    void the_digest_at_the_end_of_an_interval_leaves_no_flag() {
+    void the_interrupt_flag_is_cleared_after_the_digest_at_the_end_of_an_interval() {
         new Intervals(machine, 100, TimeSource.SYSTEM, interval -> {}).end(new Place(1, Instant.EPOCH, 0));
         assertThat(Thread.interrupted()).isFalse();
         assertThat(called).extracting(Method::getName).containsExactly("digest");

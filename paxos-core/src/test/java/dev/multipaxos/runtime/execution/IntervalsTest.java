@@ -18,7 +18,7 @@ class IntervalsTest {
     private static final long MILLIS = 10_000;
     private static final long SESSION = 0xab;
 
-    /** Nothing but a digest, which takes a while. */
+    /** A state machine that only computes a digest, which takes {@code digestNanos}. */
     private final class Digested implements StateMachine<Long, Long> {
         @Override
         public Long apply(Context at, Long command) {
@@ -66,7 +66,7 @@ class IntervalsTest {
         return new Place(slot, Instant.EPOCH, 0);
     }
 
-    /** A command in each slot from 1 on, and what the interval came to. */
+    /** Records one result per slot, starting at slot 1, and returns the completed interval. */
     private Interval interval(byte[]... answers) {
         Intervals intervals = intervals();
         intervals.end(at(0));
@@ -92,15 +92,17 @@ class IntervalsTest {
                 .isFalse();
     }
 
-    /** Members of two versions compare it: with another sum, an upgrade would find that their copies differ. */
+    /**
+     * Members of different versions compare this checksum. If it changed, a rolling upgrade would report divergence.
+     */
     @Test
-    void the_sum_of_answers_is_the_same_in_every_version() {
+    void the_checksum_of_results_is_the_same_in_every_version() {
         Interval interval = interval(new byte[] {1, 2, -1}, new byte[0], new byte[1]);
         assertThat(interval.answers()).isEqualTo(0x327d01c7dac69c49L);
     }
 
     @Test
-    void any_bit_that_flips_in_an_answer_changes_the_sum() {
+    void any_bit_flip_in_a_result_changes_the_checksum() {
         long sum = interval(zeros(3)).answers();
         for (int bit = 0; bit < 64; bit++) {
             byte[][] answers = zeros(3);
@@ -110,7 +112,7 @@ class IntervalsTest {
     }
 
     @Test
-    void what_is_encoded_in_another_order_is_the_same_answer_and_answers_in_another_order_are_not() {
+    void the_checksum_ignores_the_byte_order_within_a_result_but_not_the_order_of_results() {
         byte[] one = {1, 2, 3};
         byte[] turned = {3, 1, 2};
         byte[] other = {4};
@@ -120,12 +122,10 @@ class IntervalsTest {
     }
 
     @Test
-    void the_first_other_answer_is_named_or_a_few_commands_among_which_it_is() {
+    void the_first_differing_result_is_located_exactly_or_within_a_few_commands() {
         for (int count : new int[] {1, 1_023, 1_024, 2_047, 2_048, 10_000}) {
             Interval own = interval(zeros(count));
-            assertThat(own.marks().length())
-                    .as("a message has room for the marks")
-                    .isLessThan(1_024 * 2);
+            assertThat(own.marks().length()).as("the marks fit into a message").isLessThan(1_024 * 2);
             for (int other : new int[] {0, count / 3, count - 1}) {
                 byte[][] answers = zeros(count);
                 answers[other][0] = 1;
@@ -150,9 +150,9 @@ class IntervalsTest {
     }
 
     @Test
-    void a_member_says_nothing_of_answers_when_it_has_not_executed_all_of_them() {
+    void a_member_reports_no_results_for_an_interval_that_it_executed_only_in_part() {
         Intervals intervals = intervals();
-        intervals.answered(7, SESSION, 1, Bytes.EMPTY); // began in the middle
+        intervals.answered(7, SESSION, 1, Bytes.EMPTY); // Execution started in the middle of the interval.
         intervals.end(at(7));
         assertThat(ended.get(0).commands()).isZero();
         intervals.answered(8, SESSION, 2, Bytes.EMPTY);
@@ -166,7 +166,7 @@ class IntervalsTest {
     }
 
     @Test
-    void a_digest_that_takes_long_is_left_out_while_a_member_catches_up() {
+    void a_slow_digest_is_skipped_while_a_member_catches_up() {
         Intervals intervals = intervals();
         digestNanos = 100;
         intervals.end(at(1));
@@ -178,7 +178,7 @@ class IntervalsTest {
     }
 
     @Test
-    void a_digest_that_throws_is_none() {
+    void a_digest_that_throws_is_omitted() {
         Intervals intervals = intervals();
         digestNanos = -1;
         intervals.end(at(1));

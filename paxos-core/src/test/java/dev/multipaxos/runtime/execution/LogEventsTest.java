@@ -26,11 +26,11 @@ class LogEventsTest {
 
     private static final SessionRules RULES = new SessionRules(1_000, 16, 2, 4_000);
 
-    /** Notes what it is told. A command is the deadline of its only timer. */
+    /** Records its callbacks. Each command sets the deadline of its only timer. */
     private static final class Notes implements StateMachine<Long, Bytes> {
         private final List<String> seen = new ArrayList<>();
         private @Nullable Instant next;
-        private boolean keeps; // the timer as it is
+        private boolean keeps; // If true, onTimer leaves the timer set.
 
         @Override
         public Bytes apply(Context at, Long deadline) {
@@ -95,7 +95,7 @@ class LogEventsTest {
     }
 
     @Test
-    void a_timer_fires_once_in_the_first_slot_whose_time_has_reached_it_and_before_its_commands() {
+    void a_timer_fires_once_before_the_commands_of_the_first_slot_that_reaches_its_deadline() {
         begin();
         execute(10, command(Kind.OPEN, 0));
         execute(20, timer(2, 1, 50));
@@ -108,7 +108,7 @@ class LogEventsTest {
     }
 
     @Test
-    void what_a_timer_or_the_end_of_a_session_changes_is_told_to_those_who_watch() {
+    void watches_are_evaluated_after_a_timer_fires_or_a_session_ends() {
         begin();
         execute(10, command(Kind.OPEN, 0));
         execute(20, timer(2, 1, 50));
@@ -126,7 +126,7 @@ class LogEventsTest {
     }
 
     @Test
-    void a_timer_that_is_left_as_it_is_fires_in_each_slot_and_holds_up_nothing() {
+    void a_timer_that_stays_set_fires_once_per_slot_and_does_not_block_execution() {
         begin();
         notes.keeps = true;
         execute(10, command(Kind.OPEN, 0));
@@ -137,7 +137,7 @@ class LogEventsTest {
     }
 
     @Test
-    void a_session_that_is_closed_expires_or_is_one_too_many_ends_in_the_log() {
+    void the_state_machine_is_notified_when_a_session_is_closed_expires_or_is_evicted() {
         begin();
         execute(10, command(Kind.OPEN, 0));
         execute(20, command(Kind.CLOSE, 2));
@@ -150,7 +150,7 @@ class LogEventsTest {
     }
 
     @Test
-    void a_session_that_ends_for_the_bytes_of_its_answers_does_so_behind_the_command() {
+    void a_session_that_exceeds_its_result_bytes_ends_after_the_command() {
         begin();
         execute(10, command(Kind.OPEN, 0));
         execute(20, timer(2, 1, 99), timer(2, 2, 99), timer(2, 3, 99), timer(2, 4, 99), timer(2, 5, 99));
@@ -159,7 +159,7 @@ class LogEventsTest {
     }
 
     @Test
-    void before_every_member_knows_of_them_nothing_is_told_and_no_session_is_named() {
+    void timers_and_session_events_are_disabled_until_the_feature_level_is_raised() {
         execute(10, command(Kind.OPEN, 0));
         execute(20, timer(1, 1, 30));
         execute(40);
@@ -168,13 +168,13 @@ class LogEventsTest {
         assertThat(notes.seen).containsExactly("command of 0");
 
         begin();
-        assertThat(execution.timerMillis()).as("it is due").isEqualTo(30);
+        assertThat(execution.timerMillis()).as("the timer is due").isEqualTo(30);
         execute(2_000);
         assertThat(notes.seen).containsExactly("command of 0", "timer at 2000 of 0");
     }
 
     @Test
-    void what_a_timer_throws_stops_the_node_with_its_place_and_what_to_do() {
+    void an_exception_from_a_timer_stops_the_node_with_the_slot_and_advice() {
         StateMachine<Long, Long> clumsy = new StateMachine<>() {
             @Override
             public Long apply(Context at, Long command) {

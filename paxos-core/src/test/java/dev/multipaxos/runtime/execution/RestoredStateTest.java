@@ -29,7 +29,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** What a snapshot makes of an execution, and what becomes of the snapshot. */
+/** Tests the state of an execution after a restore, and whether the snapshot is then promoted or discarded. */
 class RestoredStateTest {
     private static final long SLOT = 10;
     private static final int STATE_BYTES = 100;
@@ -37,7 +37,7 @@ class RestoredStateTest {
     private static final Configuration TWO =
             new Configuration(Quorums.majority(2), List.of(new Voter(1, 100), new Voter(2, 200)));
 
-    /** Its one snapshot is on trial until it is settled or dismissed. */
+    /** A store with one snapshot, which is unverified until it is promoted or discarded. */
     private static final class Trials implements SnapshotStore {
         private final HeapSnapshots heap = new HeapSnapshots();
         private final List<String> told = new ArrayList<>();
@@ -77,7 +77,7 @@ class RestoredStateTest {
         }
     }
 
-    /** Keeps what it is given, and reads so many bytes of a snapshot. */
+    /** Stores the library's entries, and reads {@code readBytes} bytes of a snapshot. */
     private static final class Store implements DurableStateMachine<Bytes, Bytes> {
         private final Map<Bytes, Entry> entries = new HashMap<>();
         private long slot;
@@ -137,14 +137,14 @@ class RestoredStateTest {
                 new ChosenMembers(Configuration.majority(1)));
     }
 
-    /** A log that opens a session, and changes the members. */
+    /** Executes a log that opens a session and changes the membership. */
     private static void executeLog(Execution<Bytes, Bytes> by) {
         Command open = new Command(Command.Kind.OPEN, -5, 0, 0, Bytes.EMPTY);
         by.execute(1, new Value.Batch(1_000, Commands.encode(List.of(open))), Outcomes.NONE);
         by.execute(2, new Value.Reconfigure(7, 0, TWO), Outcomes.NONE);
     }
 
-    /** {@return the snapshot of a member that has executed that log, at this version of the application} */
+    /** {@return a snapshot of a member that has executed {@code executeLog} at the given application version} */
     private SnapshotStore.Id snapshot(int version) throws IOException {
         Execution<Bytes, Bytes> member = execution(new Store(), new Levels(Levels.KNOWN, version, 0, 0));
         executeLog(member);
@@ -174,7 +174,7 @@ class RestoredStateTest {
     }
 
     @Test
-    void a_snapshot_brings_members_levels_and_sessions_and_counts_from_then_on() throws IOException {
+    void a_restore_recovers_members_levels_and_sessions_and_promotes_the_snapshot() throws IOException {
         assertThat(restorer.restore(snapshot(0)).unreadBytes()).isZero();
         assertHasTheLog(execution);
         assertHasTheLog(restarted());
@@ -182,7 +182,7 @@ class RestoredStateTest {
     }
 
     @Test
-    void a_store_that_is_replaced_is_given_again_what_it_had_already() throws IOException {
+    void a_restore_rewrites_the_entries_that_the_replaced_store_already_had() throws IOException {
         executeLog(execution);
         restorer.restore(snapshot(0));
         assertHasTheLog(execution);
@@ -190,7 +190,7 @@ class RestoredStateTest {
     }
 
     @Test
-    void every_watch_looks_again_behind_a_snapshot() throws IOException {
+    void every_watch_is_evaluated_again_after_a_restore() throws IOException {
         List<Long> looked = new ArrayList<>();
         execution.watches().add("a topic", at -> looked.add(at.slot()));
         restorer.restore(snapshot(0));
@@ -199,7 +199,7 @@ class RestoredStateTest {
     }
 
     @Test
-    void a_snapshot_of_a_later_version_changes_nothing_and_is_not_dismissed() throws IOException {
+    void a_snapshot_from_a_later_version_changes_no_state_and_is_not_discarded() throws IOException {
         SnapshotStore.Id id = snapshot(4);
         assertThatThrownBy(() -> restorer.restore(id))
                 .hasMessageStartingWith("node 1 runs version 3 of the application")
@@ -209,7 +209,7 @@ class RestoredStateTest {
     }
 
     @Test
-    void a_snapshot_that_is_only_kept_counts_if_it_is_whole() throws IOException {
+    void a_snapshot_that_is_kept_without_a_restore_is_promoted_only_if_it_is_intact() throws IOException {
         assertThat(restorer.keep(snapshot(0)).header().slot()).isEqualTo(SLOT);
         assertThat(trials.told).containsExactly("settled");
 
@@ -221,14 +221,14 @@ class RestoredStateTest {
     }
 
     @Test
-    void what_the_state_machine_has_left_unread_is_counted() throws IOException {
+    void a_restore_reports_the_bytes_that_the_state_machine_did_not_read() throws IOException {
         store.readBytes = STATE_BYTES - 30;
         assertThat(restorer.tryOut(snapshot(0), () -> true).unreadBytes()).isEqualTo(30);
-        assertThat(trials.told).as("it stays on trial").isEmpty();
+        assertThat(trials.told).as("the snapshot stays unverified").isEmpty();
     }
 
     @Test
-    void a_snapshot_on_trial_that_the_state_machine_fails_over_is_dismissed() throws IOException {
+    void an_unverified_snapshot_is_discarded_if_the_state_machine_cannot_restore_it() throws IOException {
         SnapshotStore.Id id = snapshot(0);
         store.fails = true;
         assertThatThrownBy(() -> restorer.restore(id))
@@ -238,7 +238,7 @@ class RestoredStateTest {
     }
 
     @Test
-    void one_that_the_next_start_needs_or_that_counts_stays() throws IOException {
+    void a_snapshot_that_fails_to_restore_is_kept_if_it_is_verified_or_needed_for_a_restart() throws IOException {
         SnapshotStore.Id id = snapshot(0);
         store.fails = true;
         assertThatThrownBy(() -> restorer.tryOut(id, () -> false)).hasMessageContaining("The snapshot stays");
@@ -248,7 +248,7 @@ class RestoredStateTest {
     }
 
     @Test
-    void a_store_may_be_lost_but_one_without_a_slot_has_no_entries() throws IOException {
+    void a_store_may_report_that_it_is_lost_but_is_refused_if_it_has_entries_at_slot_0() throws IOException {
         store.slot = DurableStateMachine.LOST;
         assertThat(execution.open()).isEqualTo(DurableStateMachine.LOST);
         executeLog(execution);

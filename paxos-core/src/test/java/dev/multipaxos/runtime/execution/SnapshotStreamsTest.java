@@ -11,12 +11,12 @@ import java.io.EOFException;
 import java.io.IOException;
 import org.junit.jupiter.api.Test;
 
-/** The streams through which a state machine writes and reads a snapshot. */
+/** Tests the streams through which a state machine writes and reads a snapshot. */
 class SnapshotStreamsTest {
     private final HeapSnapshots store = new HeapSnapshots();
 
     @Test
-    void a_write_that_has_failed_fails_the_snapshot_though_the_state_machine_swallows_it() {
+    void a_failed_write_fails_the_snapshot_even_if_the_state_machine_swallows_the_exception() {
         StorageException full = new StorageException(StorageException.Code.IO_FAILED, "no space left", null);
         SnapshotOutput out = new SnapshotOutput(
                 new SnapshotStore.Writer() {
@@ -37,7 +37,7 @@ class SnapshotStreamsTest {
 
                     @Override
                     public SnapshotStore.Id commit() {
-                        throw new AssertionError("it has a hole");
+                        throw new AssertionError("an incomplete snapshot must not be committed");
                     }
 
                     @Override
@@ -49,7 +49,7 @@ class SnapshotStreamsTest {
     }
 
     @Test
-    void a_snapshot_that_nobody_wants_any_more_is_not_written_to_its_end() {
+    void writing_a_cancelled_snapshot_fails() {
         try (SnapshotStore.Writer writer = store.create(1, 1)) {
             SnapshotOutput out = new SnapshotOutput(writer, () -> true);
             assertThatThrownBy(() -> out.write(new byte[100_000])).hasMessage("the node stops");
@@ -58,7 +58,7 @@ class SnapshotStreamsTest {
     }
 
     @Test
-    void whoever_reads_on_and_on_behind_the_end_is_stopped() throws IOException {
+    void repeated_reads_past_the_end_of_a_snapshot_throw() throws IOException {
         SnapshotStore.Id id;
         try (SnapshotStore.Writer writer = store.create(1, 1)) {
             writer.write(new byte[] {7}, 0, 1);
@@ -73,7 +73,7 @@ class SnapshotStreamsTest {
                         for (int i = 0; i < 100_000; i++) {
                             sum += in.read();
                         }
-                        throw new AssertionError("it was told the end " + -sum + " times");
+                        throw new AssertionError("read() returned end of stream " + -sum + " times");
                     })
                     .isInstanceOf(EOFException.class);
         }

@@ -25,7 +25,7 @@ class WatchesTest {
     }
 
     @Test
-    void a_question_is_asked_when_its_topic_may_have_changed() {
+    void a_watch_is_evaluated_when_its_topic_may_have_changed() {
         watches.add("a", question("about a", true));
         watches.add("b", question("about b", true));
         watches.add(null, question("about all", true));
@@ -46,7 +46,7 @@ class WatchesTest {
     }
 
     @Test
-    void a_question_that_is_answered_or_forgotten_leaves_nothing_behind() {
+    void a_completed_or_removed_watch_is_not_retained() {
         Watches.Question forgotten = question("forgotten", true);
         watches.add("a", question("answered", false));
         watches.add("b", forgotten);

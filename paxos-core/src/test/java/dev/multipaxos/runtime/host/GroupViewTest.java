@@ -21,7 +21,7 @@ class GroupViewTest {
     private final GroupView view = new GroupView(now);
 
     @Test
-    void failed_leadership_transfers_are_retried_64_intervals_apart_and_after_one_under_a_new_followerOfNode2() {
+    void the_leadership_transfer_backoff_is_capped_at_64_intervals_and_resets_for_a_new_leader() {
         assertTransfersWithBackoff(300);
 
         view.notice(followerOfNode2(), now);

@@ -17,7 +17,7 @@ class DiskRoomTest {
     }
 
     @Test
-    void every_change_of_what_the_room_means_is_noticed_once_and_back_again() {
+    void each_change_of_the_disk_space_level_is_detected_once_in_both_directions() {
         assertThat(changesTo(Level.PLENTY, 1_000)).isFalse();
         assertThat(changesTo(Level.LOW, 100)).isTrue();
         assertThat(room.isShort()).isFalse();
@@ -30,7 +30,7 @@ class DiskRoomTest {
     }
 
     @Test
-    void a_refusal_says_why_the_disk_counts_as_full_and_what_to_do() {
+    void a_refusal_explains_why_the_disk_counts_as_full_and_gives_advice() {
         disk = new DiskSpace(Level.FULL, 10, "below 20 values are refused; see withSpaceWatermarks");
         assertThat(room.hasChanged()).isTrue();
         assertThat(room.refusal())

@@ -6,15 +6,15 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/** Stands for the event loop of a journal under test. */
+/** A fake event loop for journal tests. */
 public final class JournalHost implements JournalJob.Host {
 
-    final List<Long> told = new ArrayList<>(); // how many records are durable
+    final List<Long> told = new ArrayList<>(); // The reported counts of durable records.
     boolean calm = true;
     int handOvers;
     final AtomicInteger expirations = new AtomicInteger();
 
-    /** {@return a job whose thread writes everything} */
+    /** {@return a job that does all writes on the journal thread} */
     public static JournalJob onThread(JournalWriter writer, Runnable wake) {
         return new JournalJob(
                 writer,

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.Timeout.ThreadMode;
 
-/** Who writes the journal: its thread, or the loop. */
+/** Tests whether the journal thread or the event loop writes the journal. */
 class JournalJobTest {
 
     private static final Ballot PROMISED = new Ballot(7, 2);
@@ -33,7 +33,7 @@ class JournalJobTest {
     private final Clock clock = new Clock();
     private long tickets;
 
-    /** Stands still, but for the forces. */
+    /** A manual clock, which the simulated fsyncs advance. */
     private static final class Clock implements TimeSource {
         private long nanos = TimeUnit.HOURS.toNanos(1);
 
@@ -62,7 +62,7 @@ class JournalJobTest {
         journal.atSync = () -> clock.nanos += TimeUnit.MICROSECONDS.toNanos(micros);
     }
 
-    /** Says one record that somebody waits for; {@return whether the loop has written it} */
+    /** Appends one record and requests an fsync. Returns whether the event loop wrote the record itself. */
     private boolean isWrittenOnLoop(JournalJob job) throws StorageException {
         job.append(new Record.Accepted(++tickets, PROMISED, Value.NO_OP), PROMISED);
         job.sync(tickets);
@@ -85,16 +85,18 @@ class JournalJobTest {
     }
 
     @Test
-    void the_loop_writes_once_the_disk_has_shown_that_it_is_quick_and_no_longer_when_it_is_slow() throws Exception {
+    void the_loop_writes_the_journal_only_while_fsyncs_are_measured_to_be_fast() throws Exception {
         JournalJob job = job(OnLoop.WHEN_CALM);
-        assertThat(isWrittenOnLoop(job)).as("nothing is known of the disk").isFalse();
+        assertThat(isWrittenOnLoop(job))
+                .as("the fsync latency is still unknown")
+                .isFalse();
         provesQuick(job);
         assertThat(host.told).last().isEqualTo(tickets);
 
         forcesTake(20_000);
         assertThat(isWrittenOnLoop(job)).isTrue();
         forcesTake(100);
-        assertThat(isWrittenOnLoop(job)).as("one slow force is none").isTrue();
+        assertThat(isWrittenOnLoop(job)).as("a single slow fsync is tolerated").isTrue();
         forcesTake(5_000);
         int slow = 0;
         while (isWrittenOnLoop(job)) {
@@ -104,7 +106,7 @@ class JournalJobTest {
     }
 
     @Test
-    void a_disk_that_has_hung_is_not_waited_for_on_the_loop_for_ten_minutes() throws Exception {
+    void the_loop_does_not_write_for_ten_minutes_after_the_disk_has_hung() throws Exception {
         JournalJob job = job(OnLoop.WHEN_CALM);
         provesQuick(job);
         journal.atSync = () -> clock.nanos += HANG_NANOS;
@@ -120,8 +122,7 @@ class JournalJobTest {
     }
 
     @Test
-    void the_loop_leaves_to_the_thread_what_comes_while_other_things_are_under_way_and_what_may_take_longer()
-            throws Exception {
+    void the_journal_thread_writes_while_the_loop_is_busy_or_a_runtime_record_is_queued() throws Exception {
         JournalJob job = job(OnLoop.WHEN_CALM);
         provesQuick(job);
         host.calm = false;
@@ -131,13 +132,15 @@ class JournalJobTest {
 
         job.noteNow(CONFIRMED, PROMISED);
         assertThat(journal.mailbox.drain()).isEmpty();
-        assertThat(isWrittenOnLoop(job)).as("nothing overtakes it").isFalse();
+        assertThat(isWrittenOnLoop(job))
+                .as("no record overtakes the queued one")
+                .isFalse();
         assertThat(journal.mailbox.drain()).containsExactly(new JournalWriter.Noted(CONFIRMED));
         assertThat(isWrittenOnLoop(job)).isTrue();
     }
 
     @Test
-    void while_much_is_written_the_thread_does_it() throws Exception {
+    void the_journal_thread_writes_while_the_write_rate_is_high() throws Exception {
         JournalJob job = job(OnLoop.WHEN_CALM);
         provesQuick(job);
         for (int i = 0; i < 100; i++) {
@@ -149,14 +152,14 @@ class JournalJobTest {
         assertThat(isWrittenOnLoop(job)).isFalse();
         clock.nanos += TimeUnit.SECONDS.toNanos(1);
         assertThat(isWrittenOnLoop(job))
-                .as("in the next second that still counts")
+                .as("the rate of the previous second still counts")
                 .isFalse();
         clock.nanos += TimeUnit.SECONDS.toNanos(1);
         assertThat(isWrittenOnLoop(job)).isTrue();
     }
 
     @Test
-    void what_the_thread_has_written_counts_though_nobody_has_asked_for_long() throws Exception {
+    void writes_by_the_journal_thread_count_toward_the_write_rate_after_a_long_pause() throws Exception {
         JournalJob job = job(OnLoop.WHEN_CALM);
         provesQuick(job);
         clock.nanos += TimeUnit.SECONDS.toNanos(5);
@@ -176,7 +179,7 @@ class JournalJobTest {
     }
 
     @Test
-    void a_storage_that_takes_one_thread_is_not_written_by_the_loop_however_quick_it_is() throws Exception {
+    void the_loop_never_writes_to_a_single_threaded_storage_even_if_it_is_fast() throws Exception {
         JournalJob job = job(OnLoop.NEVER);
         forcesTake(1);
         for (int i = 0; i < 100; i++) {
@@ -185,7 +188,7 @@ class JournalJobTest {
     }
 
     @Test
-    void calls_end_by_their_deadlines_while_the_loop_is_held_up_at_the_disk() throws Exception {
+    void calls_time_out_while_the_loop_is_blocked_in_an_fsync() throws Exception {
         JournalJob job = job(OnLoop.ALWAYS);
         Thread thread = stepping(job, 1);
         journal.atSync = () -> {
@@ -199,7 +202,7 @@ class JournalJobTest {
 
     @Test
     @Timeout(value = 60, threadMode = ThreadMode.SEPARATE_THREAD)
-    void and_while_the_loop_waits_for_the_thread_which_is_held_up_there() throws Exception {
+    void calls_time_out_while_the_loop_waits_for_a_journal_thread_that_is_blocked_in_an_fsync() throws Exception {
         JournalJob job = job(OnLoop.ALWAYS);
         job.append(new Record.ChosenUpTo(++tickets), PROMISED);
         job.handOver();
@@ -208,7 +211,7 @@ class JournalJobTest {
             heldUp.countDown();
             awaitExpiration();
         };
-        Thread thread = stepping(job, 2); // At its second look it forces what nobody waits for.
+        Thread thread = stepping(job, 2); // Its second step fsyncs the records that no caller awaits.
         thread.start();
         heldUp.await();
 
@@ -237,19 +240,25 @@ class JournalJobTest {
     }
 
     @Test
-    void all_that_somebody_waits_for_is_durable_when_the_sync_returns() {
+    void a_sync_on_the_loop_makes_all_awaited_records_durable_before_it_returns() {
         JournalJob job = job(OnLoop.ALWAYS);
         job.append(new Record.Promised(PROMISED), PROMISED);
         job.sync(1);
         assertThat(job.writer().durable()).isEqualTo(1);
         assertThat(host.told).containsExactly(1L);
-        assertThat(host.handOvers).as("others go on meanwhile").isOne();
-        assertThat(journal.mailbox.hasMail()).as("the loop need not be told").isFalse();
+        assertThat(host.handOvers)
+                .as("other threads get their work before the fsync")
+                .isOne();
+        assertThat(journal.mailbox.hasMail())
+                .as("the loop needs no notification")
+                .isFalse();
 
         job.append(new Record.ChosenUpTo(5), PROMISED);
         job.handOver();
         assertThat(journal.records).hasSize(2);
-        assertThat(job.writer().durable()).as("nobody waits for it").isEqualTo(1);
+        assertThat(job.writer().durable())
+                .as("no caller awaits the second record")
+                .isEqualTo(1);
 
         job.noteNow(CONFIRMED, PROMISED);
         assertThat(journal.durable).isEqualTo(3);
@@ -257,12 +266,12 @@ class JournalJobTest {
     }
 
     @Test
-    void the_thread_sees_to_what_nobody_waits_for_when_nothing_comes_and_at_the_end() throws StorageException {
+    void the_journal_thread_syncs_unawaited_records_when_idle_and_at_shutdown() throws StorageException {
         JournalJob job = job(OnLoop.ALWAYS);
         job.append(new Record.ChosenUpTo(5), PROMISED);
         job.handOver();
         assertThat(job.step()).isTrue();
-        assertThat(journal.idles).as("something has come since it last looked").isZero();
+        assertThat(journal.idles).as("a record was written since the last step").isZero();
         assertThat(job.step()).isTrue();
         assertThat(journal.idles).isEqualTo(1);
         assertThat(journal.durable).isEqualTo(1);
@@ -274,11 +283,11 @@ class JournalJobTest {
         assertThat(job.step()).isFalse();
         assertThat(journal.durable).isEqualTo(2);
         assertThat(journal.mailbox.hasMail()).as("the loop is woken").isTrue();
-        assertThat(host.expirations).as("the loop was not held up").hasValue(0);
+        assertThat(host.expirations).as("the loop was never blocked").hasValue(0);
     }
 
     @Test
-    void a_failure_on_the_loop_is_thrown_to_the_thread_and_nothing_is_durable_any_more() {
+    void a_write_failure_on_the_loop_is_rethrown_on_the_journal_thread_and_stops_all_writes() {
         JournalJob job = job(OnLoop.ALWAYS);
         StorageException broken = new StorageException(StorageException.Code.IO_FAILED, "the disk is on fire", null);
         journal.broken = broken;
@@ -294,7 +303,7 @@ class JournalJobTest {
     }
 
     @Test
-    void a_failure_of_the_thread_is_the_end_for_the_loop_too() throws Exception {
+    void a_failure_on_the_journal_thread_also_stops_writes_on_the_loop() throws Exception {
         JournalJob job = job(OnLoop.WHEN_CALM);
         provesQuick(job);
         long durable = tickets;
@@ -315,7 +324,7 @@ class JournalJobTest {
     }
 
     @Test
-    void an_interrupt_that_a_callback_has_left_on_the_loop_does_not_reach_the_storage() {
+    void an_interrupt_flag_set_by_a_callback_on_the_loop_does_not_reach_the_storage() {
         JournalJob job = job(OnLoop.ALWAYS);
         job.append(new Record.Promised(PROMISED), PROMISED);
         Thread.currentThread().interrupt();
@@ -325,17 +334,18 @@ class JournalJobTest {
             Thread.interrupted();
         }
         assertThat(job.writer().durable()).isEqualTo(1);
-        assertThat(journal.interrupted).as("it would close the file under it").isFalse();
+        assertThat(journal.interrupted)
+                .as("an interrupt would close the storage's file channel")
+                .isFalse();
     }
 
     @Test
     @Tag("long")
-    void when_nothing_is_written_the_storage_is_told_once_and_then_looks_for_room_now_and_then()
-            throws StorageException {
+    void an_idle_storage_is_notified_once_and_then_checks_free_space_periodically() throws StorageException {
         JournalJob job = job(OnLoop.ALWAYS);
         assertThat(job.step()).isTrue();
         assertThat(journal.idles)
-                .as("nothing was written yet, nor was it time to look for room")
+                .as("no record was written yet, and no free space check is due")
                 .isZero();
         job.append(new Record.Promised(PROMISED), PROMISED);
         job.sync(1);
@@ -345,11 +355,11 @@ class JournalJobTest {
         for (int look = 0; look < 20; look++) {
             assertThat(job.step()).isTrue();
         }
-        assertThat(journal.idles).as("once a second it looks for room").isEqualTo(2);
+        assertThat(journal.idles).as("free space is checked once a second").isEqualTo(2);
     }
 
     @Test
-    void any_thread_sees_for_how_long_a_write_lasts() throws StorageException {
+    void the_duration_of_a_write_in_progress_is_visible() throws StorageException {
         JournalJob job = job(OnLoop.NEVER);
         List<Long> seen = new ArrayList<>();
         clock.nanos = 1_001;
@@ -369,7 +379,7 @@ class JournalJobTest {
     }
 
     @Test
-    void what_the_loop_does_not_write_to_a_slow_disk_goes_to_the_thread_though_nobody_waits_for_it() {
+    void unawaited_records_go_to_the_journal_thread_if_the_disk_is_slow() {
         JournalJob job = job(OnLoop.WHEN_CALM);
         job.append(new Record.ChosenUpTo(5), PROMISED);
         job.handOver();

@@ -36,7 +36,7 @@ class JournalWriterTest {
     }
 
     @Test
-    void what_touches_no_slot_is_said_again_above_the_durable_end_before_the_journal_goes() throws StorageException {
+    void journal_metadata_is_appended_again_after_the_durable_end_before_a_trim() throws StorageException {
         append(new Record.Promised(new Ballot(3, 1)));
         append(new Record.Accepted(1, PROMISED, Value.NO_OP));
         append(new Record.Installed(4));
@@ -44,7 +44,7 @@ class JournalWriterTest {
         writer.note(new Pinned(2, 22, 1, 100), PROMISED);
         writer.note(PEER, PROMISED);
         writer.note(new LeaseLimit(400), PROMISED);
-        writer.note(LEASES, PROMISED); // the last one counts
+        writer.note(LEASES, PROMISED); // The last limit wins.
         writer.noteNow(CONFIRMED, PROMISED);
         write();
         assertThat(journal.durable).isEqualTo(9);
@@ -61,14 +61,13 @@ class JournalWriterTest {
                         CONFIRMED,
                         LEASES);
         assertThat(journal.records.lastIndexOf(new Record.ChosenUpTo(5)))
-                .as("a mark over slots that only a snapshot holds follows the record of that")
+                .as("a watermark over slots that exist only in a snapshot follows the Installed record")
                 .isGreaterThan(journal.records.lastIndexOf(new Record.Installed(4)));
         assertThat(journal.trims).containsExactly("up to 5, said again above 9 of 16, kept 16");
     }
 
     @Test
-    void nothing_is_trimmed_before_what_is_said_again_is_durable_and_two_trims_at_once_are_one()
-            throws StorageException {
+    void a_trim_waits_until_the_rewritten_metadata_is_durable_and_pending_trims_are_merged() throws StorageException {
         append(new Record.Promised(PROMISED));
         writer.sync(1);
         write();
@@ -82,11 +81,11 @@ class JournalWriterTest {
     }
 
     @Test
-    void what_the_log_says_that_all_can_read_does_not_take_a_refusal_back() throws Exception {
+    void raising_the_required_levels_does_not_erase_a_stored_refusal() throws Exception {
         StorageRefused refused = new StorageRefused(StorageRefused.Reason.OLD_COPY, "an old copy");
         writer.require(new Levels(1, 2, 0, 0));
         writer.refuse(refused);
-        writer.require(new Levels(1, 3, 0, 0)); // executed before the loop hears that the refusal is kept
+        writer.require(new Levels(1, 3, 0, 0)); // This runs before the loop learns that the refusal is stored.
         write();
         assertThat(Requirement.decode(journal.required))
                 .isEqualTo(new Requirement(new Levels(1, 3, 0, 0), "an old copy", false));
@@ -94,7 +93,7 @@ class JournalWriterTest {
     }
 
     @Test
-    void a_refusal_is_kept_though_the_loop_says_nothing_more() throws StorageException {
+    void a_refusal_is_stored_without_a_further_flush_by_the_loop() throws StorageException {
         StorageRefused refused = new StorageRefused(StorageRefused.Reason.OLD_COPY, "an old copy");
         writer.refuse(refused);
         writer.write();
@@ -102,7 +101,7 @@ class JournalWriterTest {
     }
 
     @Test
-    void a_record_of_the_runtime_is_told_of_once() throws StorageException {
+    void a_durable_runtime_record_is_reported_once() throws StorageException {
         writer.noteNow(CONFIRMED, PROMISED);
         write();
         writer.sync(0);
@@ -111,10 +110,10 @@ class JournalWriterTest {
     }
 
     @Test
-    void the_loop_is_woken_when_more_is_durable_and_not_otherwise() throws StorageException {
+    void the_loop_is_woken_only_when_more_records_are_durable() throws StorageException {
         append(new Record.ChosenUpTo(5));
         write();
-        assertThat(journal.mailbox.hasMail()).as("nobody waits for it").isFalse();
+        assertThat(journal.mailbox.hasMail()).as("no caller awaits the record").isFalse();
         assertThat(writer.writer().vouchedUpTo()).isZero();
         writer.idle();
         assertThat(journal.mailbox.hasMail()).isTrue();
@@ -132,7 +131,7 @@ class JournalWriterTest {
     }
 
     @Test
-    void the_room_on_the_disk_is_looked_at_after_a_force_and_while_nothing_is_written() throws StorageException {
+    void free_disk_space_is_checked_after_an_fsync_and_while_idle() throws StorageException {
         journal.space = new DiskSpace(DiskSpace.Level.FULL, 10);
         append(new Record.Promised(PROMISED));
         writer.sync(1);
@@ -147,7 +146,7 @@ class JournalWriterTest {
     }
 
     @Test
-    void what_is_kept_for_members_that_lag_does_not_reach_back_to_damage() throws StorageException {
+    void the_log_retained_for_lagging_members_starts_after_a_corrupt_range() throws StorageException {
         for (int slot = 1; slot <= 5; slot++) {
             append(new Record.Chosen(slot, Value.NO_OP));
         }

@@ -20,11 +20,11 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** What is read from a journal for members that lag: never what was not chosen. */
+/** Tests reading the journal for lagging members. A value that was not chosen must never be served. */
 class LogReaderTest {
     private static final Ballot BALLOT = new Ballot(1, 1);
 
-    /** Tells a visitor of records, and of damage. */
+    /** Passes a record or a corrupt range to a visitor. */
     private interface Entry {
         void visit(DurableStorage.RecordVisitor visitor) throws IOException;
     }
@@ -49,7 +49,7 @@ class LogReaderTest {
                 }
             });
     private long servedFrom;
-    private int missing; // how often a member was left to the snapshots
+    private int missing; // The number of requests that fell back to a snapshot.
     private final LogReader.Transfers transfers = new LogReader.Transfers() {
         @Override
         public void onMissing(int to, long fromSlot) {
@@ -80,41 +80,46 @@ class LogReaderTest {
         journalEnd = Math.max(journalEnd, slot);
     }
 
-    /** How many values a member gets that wants slots from here on; if there are none it is offered a snapshot. */
+    /**
+     * Returns the number of responses with values to a request that starts at the given slot. If there is none, the
+     * member is offered a snapshot.
+     */
     private int served(LogReader reader, long fromSlot) throws IOException {
         reader.read(2, fromSlot, 9, 1_000);
         assertThat(reader.serveNext()).isTrue();
         int served = (int) mailbox.drain().stream()
-                .filter(letter -> !(letter instanceof DamageWatch.JournalDamaged)) // which is said besides
+                .filter(letter -> !(letter instanceof DamageWatch.JournalDamaged)) // Corruption is reported separately.
                 .count();
-        assertThat(served + missing).as("one of the two").isOne();
+        assertThat(served + missing)
+                .as("the member gets either values or a snapshot")
+                .isOne();
         missing = 0;
         return served;
     }
 
     @Test
-    void what_is_behind_an_installed_snapshot_is_not_read_whatever_this_node_voted_for() throws IOException {
-        vote(4); // lost against another value, which this node never saw
+    void local_votes_for_slots_covered_by_an_installed_snapshot_are_not_served() throws IOException {
+        vote(4); // Another value, which this node never saw, was chosen in this slot.
         vote(6);
         LogReader reader = reader(SlotRanges.EMPTY, 0);
         assertThat(served(reader, 4)).as("before").isOne();
         reader.installed(5);
         assertThat(served(reader, 4)).isZero();
-        assertThat(served(reader, 6)).as("behind it").isOne();
-        assertThat(served(reader(SlotRanges.EMPTY, 5), 4))
-                .as("in the next life")
-                .isZero();
+        assertThat(served(reader, 6)).as("after the snapshot").isOne();
+        assertThat(served(reader(SlotRanges.EMPTY, 5), 4)).as("after a restart").isZero();
     }
 
     @Test
-    void damage_that_is_met_is_passed_over() throws IOException {
+    void slots_in_a_corrupt_range_are_not_served() throws IOException {
         vote(4);
         journal.add(visitor -> visitor.damaged(1, 5, 6, 0, 0));
         vote(6);
         LogReader reader = reader(SlotRanges.EMPTY, 0);
         assertThat(served(reader, 4)).isOne();
         assertThat(served(reader, 5)).isZero();
-        assertThat(served(reader, 6)).as("there may have been another record").isZero();
+        assertThat(served(reader, 6))
+                .as("the corrupt range may have held another record for this slot")
+                .isZero();
     }
 
     @Test
@@ -124,7 +129,7 @@ class LogReaderTest {
     }
 
     @Test
-    void damage_is_told_of_once_and_not_at_all_if_the_start_has_found_it() throws IOException {
+    void corruption_is_reported_once_and_not_at_all_if_it_was_found_at_startup() throws IOException {
         journal.add(visitor -> visitor.damaged(1, 5, 6, 0, 0));
         LogReader reader = reader(SlotRanges.EMPTY, 0);
         assertThat(mailAfterRead(reader)).containsExactly(new DamageWatch.JournalDamaged(0));
@@ -139,7 +144,7 @@ class LogReaderTest {
     }
 
     @Test
-    void as_many_values_are_read_as_fit_and_at_least_one() throws IOException {
+    void a_read_returns_as_many_values_as_fit_the_limit_but_at_least_one() throws IOException {
         List<Value> values = new ArrayList<>();
         for (int slot = 1; slot <= 4; slot++) {
             values.add(new Value.Batch(slot, Bytes.wrap(new byte[100])));
@@ -155,7 +160,7 @@ class LogReaderTest {
     }
 
     @Test
-    void who_wants_a_copy_is_told_when_the_queue_is_full() throws IOException {
+    void a_copy_request_is_rejected_when_the_queue_is_full() throws IOException {
         LogReader reader = reader(SlotRanges.EMPTY, 0);
         for (int slot = 1; slot <= 64; slot++) {
             reader.read(2, slot, slot, 1_000);
@@ -166,7 +171,7 @@ class LogReaderTest {
     }
 
     @Test
-    void the_loop_is_woken_for_what_was_read_and_the_transfers_hear_how_far_the_member_is() throws IOException {
+    void a_served_request_wakes_the_loop_and_reports_the_member_position_to_snapshot_transfers() throws IOException {
         AtomicInteger wakes = new AtomicInteger();
         mailbox.wakeBy(wakes::incrementAndGet);
         vote(4);
@@ -177,7 +182,7 @@ class LogReaderTest {
 
     @Test
     @Timeout(60)
-    void a_question_wakes_the_thread() throws Exception {
+    void a_request_wakes_the_reader_thread() throws Exception {
         LogReader reader = reader(SlotRanges.EMPTY, 0);
         FutureTask<Boolean> step = new FutureTask<>(reader::step);
         Thread thread = new Thread(step);
@@ -196,7 +201,7 @@ class LogReaderTest {
 
     @Test
     @Timeout(60)
-    void the_finish_ends_a_thread_that_waits_for_a_question() throws Exception {
+    void finish_ends_a_reader_thread_that_waits_for_a_request() throws Exception {
         LogReader reader = reader(SlotRanges.EMPTY, 0);
         FutureTask<Boolean> step = new FutureTask<>(reader::step);
         Thread thread = new Thread(step);

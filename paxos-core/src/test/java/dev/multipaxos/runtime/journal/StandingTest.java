@@ -11,9 +11,12 @@ import org.junit.jupiter.api.Test;
 
 class StandingTest {
 
-    /** A later version has named the cluster, an earlier one has seen more since; both are said again at a trim. */
+    /**
+     * A newer version recorded the cluster's instance id, and an older version then recorded further progress. A trim
+     * must rewrite both facts.
+     */
     @Test
-    void what_an_earlier_version_has_seen_in_between_is_not_forgotten_at_a_trim() {
+    void a_trim_merges_the_peer_records_written_by_newer_and_older_versions() {
         Standing standing = new Standing();
         standing.note(new Pinned(2, 0xb2, 3, 300, 7));
         standing.note(new Pinned(2, 0xb2, 5, 500));
@@ -23,9 +26,9 @@ class StandingTest {
         assertThat(next.pinned()).containsExactly(new Pinned(2, 0xb2, 5, 500, 7));
     }
 
-    /** Who has lost its snapshot, too, would ask the founders, who may all be gone. */
+    /** Otherwise a node that has also lost its snapshot would contact the initial members, which may all have left. */
     @Test
-    void where_the_members_are_is_said_again_at_a_trim() {
+    void member_addresses_are_rewritten_at_a_trim() {
         Contact moved = new Contact(4, "d:4", 2);
         Standing standing = new Standing();
         standing.note(new Contacts(List.of(new Contact(4, "old:4", 1))));
@@ -37,7 +40,7 @@ class StandingTest {
     }
 
     @Test
-    void a_storage_is_confirmed_by_its_record_alone_and_stays_so_at_a_trim() {
+    void a_storage_is_confirmed_only_by_its_confirmation_record_which_survives_a_trim() {
         Standing standing = new Standing();
         standing.note(new Pinned(2, 0xb2, 3, 300));
         assertThat(standing.isConfirmed()).isFalse();

@@ -11,15 +11,15 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** A storage that remembers what was asked of it. Its durable position is how many records are durable. */
+/** A fake storage that records its calls. Its durable position is the number of durable records. */
 final class WrittenJournal {
 
     final List<Object> records = new ArrayList<>();
     final List<String> trims = new ArrayList<>();
-    final List<Thread> writers = new ArrayList<>(); // of each sync
+    final List<Thread> writers = new ArrayList<>(); // The thread of each sync.
     long durable;
     int idles;
-    boolean interrupted; // at a sync
+    boolean interrupted; // Whether a sync ran with the interrupt flag set.
     Bytes required = Bytes.EMPTY;
     DiskSpace space = DiskSpace.PLENTY;
 
@@ -76,7 +76,7 @@ final class WrittenJournal {
                 : RecordCodec.decode(kind, Bytes.wrap(whole));
     }
 
-    /** {@return who writes it} */
+    /** {@return a writer for this journal} */
     JournalWriter writer() {
         return new JournalWriter(storage, 1, new Standing(), mailbox);
     }

@@ -20,7 +20,7 @@ class DriverTest {
 
     private static final Ballot BALLOT = new Ballot(1, 1);
 
-    /** A follower whose disk answers when told to. */
+    /** A follower whose fsyncs complete only when the test reports them. */
     private static final class Follower implements Driver.Journal, Driver.Network, Driver.Application {
         final Driver driver = new Driver(
                 new Replica(2, Configuration.majority(1, 2, 3), Parameters.DEFAULT, Durable.EMPTY), this, this, this);
@@ -69,7 +69,7 @@ class DriverTest {
     }
 
     @Test
-    void a_turn_asks_for_one_sync_and_its_votes_leave_in_one_message_when_it_is_done() {
+    void a_turn_requests_one_fsync_and_sends_its_votes_in_one_message_afterwards() {
         Follower follower = new Follower();
         follower.accept(1);
         follower.accept(2);
@@ -87,7 +87,7 @@ class DriverTest {
     }
 
     @Test
-    void what_does_not_bind_leaves_at_once() {
+    void a_message_that_needs_no_durability_is_sent_immediately() {
         Follower follower = new Follower();
         follower.accept(1);
         follower.driver.handle(new Input.Received(1, new Message.Heartbeat(BALLOT, 0, 0, 0)));
@@ -96,7 +96,7 @@ class DriverTest {
     }
 
     @Test
-    void what_is_said_again_while_the_disk_hangs_waits_once() {
+    void duplicate_votes_are_queued_only_once_while_the_disk_hangs() {
         Follower follower = new Follower();
         for (int i = 0; i < 1_000; i++) {
             follower.accept(1);
@@ -108,15 +108,18 @@ class DriverTest {
         assertThat(follower.sent).hasSize(1);
     }
 
-    /** Seed 3000446: the question of a new ballot left before that of the one given up, when the disk was done with both. */
+    /**
+     * Regression test for seed 3000446: when the records of two ballots became durable together, the request for the
+     * new ballot was sent before the request for the abandoned one.
+     */
     @Test
-    void what_has_waited_for_the_disk_leaves_before_what_is_said_after_it() {
+    void messages_that_waited_for_an_fsync_are_sent_before_later_messages() {
         Follower follower = new Follower();
         follower.accept(1);
         follower.accept(2);
         follower.driver.endTurn();
         follower.driver.durable(follower.appended);
-        follower.accept(1); // again: the vote is on the disk already
+        follower.accept(1); // This is a duplicate, and its vote is already durable.
         follower.driver.endTurn();
 
         assertThat(follower.sent)
@@ -125,7 +128,7 @@ class DriverTest {
     }
 
     @Test
-    void what_the_gate_holds_is_restored_and_counted_from_the_last_durable_record() {
+    void held_messages_can_be_restored_with_tickets_relative_to_the_last_durable_record() {
         Follower first = new Follower();
         first.accept(1);
         first.driver.endTurn();
@@ -142,7 +145,7 @@ class DriverTest {
         second.driver.restore(held);
         assertThat(second.driver.held()).isEqualTo(held);
         second.driver.endTurn();
-        assertThat(second.syncs).isEmpty(); // it was asked for before
+        assertThat(second.syncs).isEmpty(); // The fsync was requested before the restore.
         second.driver.durable(held.syncing());
         second.driver.endTurn();
         assertThat(second.sent).hasSize(1).first().isInstanceOf(Message.Accepted.class);
@@ -150,7 +153,7 @@ class DriverTest {
     }
 
     @Test
-    void what_needs_no_disk_is_pushed_before_the_sync_and_a_vote_at_the_end_of_its_turn() {
+    void the_network_is_flushed_before_the_fsync_and_again_at_the_end_of_the_turn_that_sends_a_vote() {
         Follower follower = new Follower();
         follower.accept(1);
         follower.driver.endTurn();
@@ -161,7 +164,7 @@ class DriverTest {
     }
 
     @Test
-    void a_leader_whose_own_vote_comes_last_says_in_that_turn_what_is_chosen() {
+    void a_leader_whose_own_vote_completes_the_quorum_announces_the_chosen_slot_in_the_same_turn() {
         Follower ports = new Follower();
         Replica replica = new Replica(1, Configuration.majority(1, 2, 3), Parameters.DEFAULT, Durable.EMPTY);
         Driver leader = new Driver(replica, ports, ports, ports);

@@ -74,7 +74,7 @@ class FlightTest {
 
     @Test
     void a_recording_has_the_events_of_a_node(@TempDir Path directory) throws IOException {
-        work(); // nobody records it
+        work(); // No recording is running yet.
         assertThat(recorded(directory.resolve("all.jfr"), Duration.ZERO))
                 .containsExactlyInAnyOrder(
                         "multipaxos.Force node=3",
@@ -83,13 +83,13 @@ class FlightTest {
                         "multipaxos.LeaderChange node=3 leader=2 round=9",
                         "multipaxos.Stall node=3 stoodStill=1000");
         assertThat(start(directory.resolve("all.jfr"), "multipaxos.Force"))
-                .as("it lasts from its beginning, so that a slow one passes the threshold")
+                .as("the event starts when the fsync starts, so that a slow fsync exceeds the threshold")
                 .isBeforeOrEqualTo(start(directory.resolve("all.jfr"), "multipaxos.Stall"));
-        assertThat(meters.force()).as("nobody records any more").isNull();
+        assertThat(meters.force()).as("the recording has stopped").isNull();
     }
 
     @Test
-    void what_was_quick_is_left_out(@TempDir Path directory) throws IOException {
+    void events_shorter_than_the_threshold_are_not_recorded(@TempDir Path directory) throws IOException {
         assertThat(recorded(directory.resolve("slow.jfr"), Duration.ofHours(1)))
                 .noneMatch(event -> event.startsWith("multipaxos.Force") || event.startsWith("multipaxos.Apply"));
     }

@@ -13,7 +13,7 @@ class HandoverTest {
     private final Handover<String> handover = new Handover<>();
     private final List<String> taken = new ArrayList<>();
 
-    /** {@return what another thread is told that has begun to wait for ever} */
+    /** {@return the result of a take by another thread, which is now blocked without a timeout} */
     private CompletableFuture<Boolean> waiting() {
         CompletableFuture<Boolean> more = new CompletableFuture<>();
         Thread other = new Thread(() -> more.complete(handover.take(taken, 0)));
@@ -27,7 +27,7 @@ class HandoverTest {
     }
 
     @Test
-    void what_is_said_arrives_when_it_is_pushed() throws Exception {
+    void added_items_reach_the_consumer_when_they_are_pushed() throws Exception {
         assertThat(handover.isSilent()).isTrue();
         handover.say("a");
         handover.say("b");
@@ -39,7 +39,7 @@ class HandoverTest {
     }
 
     @Test
-    void what_is_only_mentioned_goes_with_the_next_thing_or_when_it_is_hurried() {
+    void a_lazily_added_item_is_delivered_with_the_next_regular_item_or_when_marked_urgent() {
         handover.mention("a");
         handover.push();
         assertThat(handover.isEmpty()).isTrue();
@@ -56,7 +56,7 @@ class HandoverTest {
     }
 
     @Test
-    void a_ring_ends_one_wait_and_the_finish_ends_all() throws Exception {
+    void a_wakeup_ends_one_wait_and_finish_ends_all_waits() throws Exception {
         handover.ring();
         assertThat(handover.await(0)).isTrue();
         CompletableFuture<Boolean> rung = waiting();
@@ -69,7 +69,7 @@ class HandoverTest {
     }
 
     @Test
-    void a_wait_with_a_limit_ends_though_nothing_comes() {
+    void a_wait_with_a_timeout_returns_even_if_no_item_arrives() {
         assertThat(handover.take(taken, 1)).isTrue();
         assertThat(taken).isEmpty();
     }

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.multipaxos.wire.LeaseLimit;
 import org.junit.jupiter.api.Test;
 
-/** One life after the other: what is awaited, and what is said of it in the journal, and when. */
+/** Tests how long a restarted node waits for earlier leases to expire, and when it records its lease limit. */
 class LeaseClockTest {
 
     private static final TimeSource STILL = new TimeSource() {
@@ -21,7 +21,7 @@ class LeaseClockTest {
     };
 
     @Test
-    void the_first_life_waits_too_as_damage_may_have_made_it_look_like_the_first() {
+    void the_first_start_also_waits_because_corruption_may_have_hidden_an_earlier_run() {
         LeaseClock clock = new LeaseClock(STILL, 400, 0);
         assertThat(clock.awaited()).isEqualTo(400);
         assertThat(clock.toNote(399)).isNull();
@@ -30,10 +30,12 @@ class LeaseClockTest {
     }
 
     @Test
-    void shorter_leases_are_recorded_when_the_longer_ones_are_over_and_none_are_too() {
+    void a_shorter_or_zero_lease_limit_is_recorded_only_after_the_longer_leases_have_expired() {
         LeaseClock shorter = new LeaseClock(STILL, 100, 400);
         assertThat(shorter.awaited()).isEqualTo(400);
-        assertThat(shorter.toNote(399)).as("a crash now has to wait for 400").isNull();
+        assertThat(shorter.toNote(399))
+                .as("a restart at this point must still wait for 400")
+                .isNull();
         assertThat(shorter.toNote(400)).isEqualTo(new LeaseLimit(100));
 
         LeaseClock none = new LeaseClock(STILL, 0, 100);
@@ -43,14 +45,14 @@ class LeaseClockTest {
     }
 
     @Test
-    void longer_leases_are_awaited_at_their_own_length() {
+    void a_node_restarted_with_longer_leases_waits_for_the_longer_duration() {
         LeaseClock clock = new LeaseClock(STILL, 400, 100);
         assertThat(clock.awaited()).isEqualTo(400);
         assertThat(clock.toNote(399)).isNull();
     }
 
     @Test
-    void without_leases_nothing_is_awaited_or_said() {
+    void without_leases_a_node_neither_waits_nor_records_a_limit() {
         LeaseClock clock = new LeaseClock(STILL, 0, 0);
         assertThat(clock.awaited()).isZero();
         assertThat(clock.toNote(0)).isNull();

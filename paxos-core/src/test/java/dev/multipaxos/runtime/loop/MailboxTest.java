@@ -24,7 +24,7 @@ class MailboxTest {
     }
 
     @Test
-    void what_is_added_is_taken_in_order_once() {
+    void events_are_drained_once_and_in_order() {
         mailbox.add(new Letter(1, 1));
         mailbox.add(new Letter(1, 2));
         assertThat(mailbox.drain()).containsExactly(new Letter(1, 1), new Letter(1, 2));
@@ -32,7 +32,7 @@ class MailboxTest {
     }
 
     @Test
-    void frames_beyond_the_bound_are_dropped_and_counted_and_letters_are_not() {
+    void frames_over_the_limit_are_dropped_and_counted_but_internal_events_are_accepted() {
         assertThat(add(Part.MEMBERS, 1_000)).isTrue();
         assertThat(add(Part.MEMBERS, 1)).isFalse();
         assertThat(mailbox.add(new Letter(2, 1))).isTrue();
@@ -44,7 +44,7 @@ class MailboxTest {
     }
 
     @Test
-    void no_part_crowds_out_another_and_together_they_are_not_more_than_all() {
+    void each_part_has_its_own_limit_and_all_parts_share_a_total_limit() {
         assertThat(add(Part.CLIENTS, 1_000)).isTrue();
         assertThat(add(Part.CLIENTS, 1)).isFalse();
         assertThat(add(Part.MEMBERS, 300)).isTrue();
@@ -61,8 +61,8 @@ class MailboxTest {
     }
 
     @Test
-    void long_frames_leave_room_for_short_ones() {
-        Mailbox<Object> large = new Mailbox<>(16 << 20); // 6 MiB of it for members
+    void large_frames_leave_capacity_for_small_ones() {
+        Mailbox<Object> large = new Mailbox<>(16 << 20); // Frames from members may use 6 MiB of this.
         int taken = 0;
         while (large.add(Part.MEMBERS, new Letter(2, taken), 100_000)) {
             taken++;
@@ -74,7 +74,7 @@ class MailboxTest {
     }
 
     @Test
-    void what_the_loop_is_at_counts_until_it_takes_the_next() {
+    void drained_frames_count_against_the_limit_until_the_next_drain() {
         add(Part.MEMBERS, 200);
         assertThat(mailbox.bytes()).isEqualTo(200);
         mailbox.drain();
@@ -88,7 +88,7 @@ class MailboxTest {
     }
 
     @Test
-    void a_closed_mailbox_hands_out_the_rest_and_takes_nothing() {
+    void close_returns_the_remaining_events_and_later_events_are_rejected() {
         mailbox.add(new Letter(1, 1));
         assertThat(mailbox.close()).containsExactly(new Letter(1, 1));
         assertThat(mailbox.add(new Letter(1, 2))).isFalse();
@@ -96,7 +96,7 @@ class MailboxTest {
     }
 
     @Test
-    void what_was_drained_last_is_handed_out_again_because_the_loop_may_have_failed_over_it() {
+    void close_also_returns_the_last_drained_events_because_the_loop_may_have_failed_on_them() {
         mailbox.add(new Letter(1, 1));
         mailbox.drain();
         mailbox.add(new Letter(1, 2));
@@ -107,7 +107,7 @@ class MailboxTest {
     }
 
     @Test
-    void no_letter_of_many_threads_is_lost_or_slept_over() throws InterruptedException {
+    void concurrent_senders_lose_no_event_and_no_wakeup() throws InterruptedException {
         int threads = 4;
         int each = 20_000;
         CountDownLatch go = new CountDownLatch(1);
@@ -130,7 +130,7 @@ class MailboxTest {
         go.countDown();
         int[] next = new int[threads];
         for (int taken = 0; taken < threads * each; ) {
-            mailbox.await(60_000_000_000L); // a wake-up that is lost would show as the time-out of the test
+            mailbox.await(60_000_000_000L); // A lost wakeup would make the test time out.
             for (Mail<? super Object> mail : mailbox.drain()) {
                 Letter letter = (Letter) mail;
                 assertThat(letter.number()).isEqualTo(next[letter.from()]++);
@@ -143,7 +143,7 @@ class MailboxTest {
     }
 
     @Test
-    void a_letter_wakes_the_loop_and_keeps_it_from_sleeping() {
+    void an_event_wakes_the_loop_and_keeps_it_from_sleeping() {
         List<String> woken = new ArrayList<>();
         mailbox.wakeBy(() -> woken.add("woken"));
         assertThat(mailbox.hasMail()).isFalse();
@@ -153,14 +153,14 @@ class MailboxTest {
     }
 
     @Test
-    void a_poke_wakes_without_a_letter() {
+    void a_poke_wakes_the_loop_without_an_event() {
         mailbox.poke();
         mailbox.await(60_000_000_000L);
         assertThat(mailbox.drain()).isEmpty();
     }
 
     @Test
-    void a_poke_wakes_a_loop_that_is_woken_in_its_own_way() {
+    void a_poke_runs_the_custom_wakeup_action() {
         List<String> woken = new ArrayList<>();
         mailbox.wakeBy(() -> woken.add("woken"));
         mailbox.poke();
@@ -168,7 +168,7 @@ class MailboxTest {
     }
 
     @Test
-    void what_waits_and_what_the_loop_is_at_fill_a_part_together() {
+    void queued_and_drained_frames_share_the_limit_of_a_part() {
         add(Part.MEMBERS, 150);
         mailbox.drain();
         assertThat(add(Part.MEMBERS, 150)).isTrue();

@@ -20,7 +20,7 @@ class MetersTest {
                     new Command(Command.Kind.APPLY, 1, 2, 1, Bytes.utf8("y")))));
 
     private final List<String> told = new ArrayList<>();
-    private int looks; // at the clock; each takes a nanosecond
+    private int looks; // The number of clock reads. Each read advances the clock by 1 ns.
     private final Meters meters = new Meters(1, new TimeSource() {
         @Override
         public long nanoTime() {
@@ -29,7 +29,7 @@ class MetersTest {
 
         @Override
         public long currentTimeMillis() {
-            throw new AssertionError("a duration is not measured with the wall clock");
+            throw new AssertionError("durations must not be measured with the wall clock");
         }
     });
 
@@ -59,7 +59,7 @@ class MetersTest {
     }
 
     @Test
-    void while_nobody_measures_the_clock_is_not_read() {
+    void the_clock_is_not_read_while_no_meter_is_registered() {
         work();
         meters.add(meter);
         meters.remove(meter);
@@ -69,7 +69,7 @@ class MetersTest {
     }
 
     @Test
-    void a_meter_is_told_sizes_and_durations_but_of_slots_with_commands_only() {
+    void a_meter_receives_sizes_and_durations_except_for_slots_without_commands() {
         meters.add(meter);
         work();
         assertThat(told)
@@ -80,7 +80,7 @@ class MetersTest {
     }
 
     @Test
-    void what_began_before_anybody_measured_is_not_told() {
+    void an_operation_that_started_before_a_meter_was_added_is_not_reported() {
         Meters.Begun begun = meters.force();
         meters.add(meter);
         meters.forced(begun);
@@ -89,7 +89,7 @@ class MetersTest {
     }
 
     @Test
-    void a_meter_that_throws_and_interrupts_its_thread_does_not_keep_the_next_one_from_hearing() {
+    void a_meter_that_throws_and_interrupts_its_thread_does_not_affect_the_next_meter() {
         meters.add(new NodeMeter() {
             @Override
             public void journalForced(long nanos) {

@@ -27,7 +27,7 @@ class NodeLogTest {
     private final ListAppender<ILoggingEvent> lines = new ListAppender<>() {
         @Override
         protected void append(ILoggingEvent line) {
-            line.getCallerData(); // It is taken from the stack when it is first asked for.
+            line.getCallerData(); // Logback reads the caller from the stack on first access.
             super.append(line);
         }
     };
@@ -47,7 +47,7 @@ class NodeLogTest {
     }
 
     @Test
-    void a_line_of_a_single_node_keeps_its_pattern_arguments_cause_and_caller() {
+    void a_log_line_of_a_standalone_node_keeps_its_pattern_arguments_cause_and_caller() {
         log.warn("node {} stops", 3, new IllegalStateException("why"));
 
         assertThat(lines.list).singleElement().satisfies(line -> {
@@ -66,7 +66,7 @@ class NodeLogTest {
     }
 
     @Test
-    void a_line_of_a_group_names_it_and_has_the_level_that_its_host_wants() {
+    void a_log_line_of_a_group_has_the_group_prefix_and_the_level_set_by_its_host() {
         NodeLog.speakFor(new Quiet("group {}: "));
         log.info("node {} leads", 3);
         log.warn("node {} lags", 3);
@@ -75,7 +75,7 @@ class NodeLogTest {
     }
 
     @Test
-    void a_group_is_named_only_by_the_thread_that_works_for_it_and_while_it_does() {
+    void the_group_prefix_applies_only_to_the_current_thread_and_only_until_it_is_cleared() {
         NodeLog.speakFor(new Quiet("group a: "));
         CompletableFuture.runAsync(() -> log.warn("elsewhere"), work -> new Thread(work).start())
                 .join();

@@ -17,7 +17,7 @@ class OutOfLineTest {
     }
 
     @Test
-    void what_it_throws_comes_through_as_it_is() {
+    void an_error_from_the_step_propagates_unchanged() {
         Error error = new OutOfMemoryError("of the test");
         assertThatThrownBy(() -> OutOfLine.run(() -> {
                     throw error;

@@ -6,7 +6,7 @@ import org.junit.jupiter.api.Test;
 
 class RoomTest {
     @Test
-    void it_is_full_at_either_bound_and_what_is_refused_takes_nothing() {
+    void the_budget_is_full_at_either_limit_and_a_rejected_request_uses_none_of_it() {
         Room room = new Room(3, 100);
         assertThat(room.enter(2, 60)).isTrue();
         assertThat(room.enter(2, 1)).isFalse();

@@ -13,7 +13,7 @@ import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** A leader's clock and a log whose slots are executed at once, with the real table of sessions. All clocks are the test's. */
+/** Tests a leader's log clock with the real session table and manual clocks. Slots are executed immediately. */
 class StampClockTest {
 
     private static final int BATCH_BYTES = 64 << 10;
@@ -37,7 +37,7 @@ class StampClockTest {
         monotonic += millis;
     }
 
-    /** A turn of a leader that proposes nothing but what the clock wants. */
+    /** Runs one turn of a leader that proposes only the batches that the clock requests. */
     private void turn() {
         clock.look();
         clock.lead(chosen);
@@ -53,7 +53,7 @@ class StampClockTest {
         }
     }
 
-    /** Time passes, and a turn is taken every 10 ms. */
+    /** Advances the time and runs a turn every 10 ms. */
     private void run(long millis) {
         for (long left = millis; left > 0; left -= 10) {
             pass(10);
@@ -78,7 +78,7 @@ class StampClockTest {
         }
     }
 
-    /** {@return the time of the log behind a command that is proposed now} */
+    /** {@return the log time after a command that is proposed now} */
     private long logTime() {
         turn();
         execute(clock.stamp(), Bytes.EMPTY);
@@ -91,45 +91,45 @@ class StampClockTest {
     }
 
     @Test
-    void a_stamp_is_the_wall_clock() {
+    void log_time_normally_equals_the_wall_clock() {
         assertThat(logTime()).isEqualTo(wall);
         run(70_000);
         assertThat(logTime()).isEqualTo(wall);
-        assertThat(chosen).as("nothing was proposed for the clock's sake").isEqualTo(2);
+        assertThat(chosen).as("the clock caused no extra proposals").isEqualTo(2);
     }
 
     @Test
-    void a_timer_is_due_once_until_its_batch_may_be_lost() {
+    void a_timer_is_not_due_again_until_its_batch_may_have_been_lost() {
         timer = wall + 100;
         run(90);
         assertThat(clock.isTimerDue()).isFalse();
         run(10);
         assertThat(clock.isTimerDue()).isTrue();
-        assertThat(clock.isTimerDue()).as("nothing was proposed yet").isTrue();
+        assertThat(clock.isTimerDue()).as("no batch was proposed yet").isTrue();
 
         clock.stamp();
         assertThat(clock.isTimerDue())
-                .as("a batch with that time is on its way")
+                .as("a batch with that timestamp is in flight")
                 .isFalse();
         run(990);
         assertThat(clock.isTimerDue()).isFalse();
         run(10);
-        assertThat(clock.isTimerDue()).as("perhaps it was not chosen").isTrue();
+        assertThat(clock.isTimerDue()).as("the batch may not have been chosen").isTrue();
     }
 
     @Test
-    void a_small_step_and_a_slow_correction_are_followed() {
+    void log_time_follows_a_small_step_and_a_slow_correction_of_the_wall_clock() {
         wall += 4_000;
         assertThat(logTime()).isEqualTo(wall);
         for (int i = 0; i < 1_000; i++) {
             run(1_000);
-            wall += 9; // 9 s in 1,000 s
+            wall += 9; // This is a drift of 9 s in 1,000 s.
             assertThat(logTime()).isEqualTo(wall);
         }
     }
 
     @Test
-    void a_clock_that_is_put_back_makes_the_log_go_on_more_slowly_until_they_agree() {
+    void log_time_slows_down_after_the_clock_is_set_back_until_both_agree() {
         long before = logTime();
         wall -= 60_000;
         assertThat(logTime()).isEqualTo(before);
@@ -140,12 +140,12 @@ class StampClockTest {
     }
 
     @Test
-    void a_log_whose_time_is_a_hundred_days_ahead_goes_on_when_the_clock_is_right_again() {
+    void log_time_that_is_a_hundred_days_ahead_keeps_advancing_after_the_clock_is_corrected() {
         wall += 100 * DAY;
         clock = newClock();
         long ahead = logTime();
         wall -= 100 * DAY;
-        clock = newClock(); // another life
+        clock = newClock(); // This simulates a restart.
         long session = open();
         assertThat(logTime()).isEqualTo(ahead);
         run(60_000);
@@ -153,15 +153,17 @@ class StampClockTest {
         assertThat(sessions.count()).isOne();
         run(10_000);
         logTime();
-        assertThat(sessions.keepAlive(session)).as("it was idle for too long").isFalse();
+        assertThat(sessions.keepAlive(session))
+                .as("the session was idle for too long")
+                .isFalse();
     }
 
     @Test
     @Tag("long")
-    void after_a_night_asleep_log_time_catches_up_in_minutes_and_no_session_expires() {
+    void after_an_eight_hour_suspend_log_time_catches_up_in_minutes_and_no_session_expires() {
         List<Long> open = new ArrayList<>();
         logTime();
-        for (int i = 0; i < 5_000; i++) { // more than fit into a batch
+        for (int i = 0; i < 5_000; i++) { // These sessions do not fit into one batch.
             open.add(sessions.open());
         }
         wall += 8 * HOUR;
@@ -172,16 +174,16 @@ class StampClockTest {
         }
         assertThat(seconds).isLessThan(600);
         assertThat(sessions.ids()).containsExactlyInAnyOrderElementsOf(open);
-        run(20_000); // by then their clients say something
+        run(20_000); // Their clients would send a command within this time.
         logTime();
-        assertThat(sessions.count()).as("all are still there").isEqualTo(open.size());
+        assertThat(sessions.count()).as("no session has expired").isEqualTo(open.size());
         long slots = chosen;
         run(60_000);
-        assertThat(chosen).as("it is over").isEqualTo(slots);
+        assertThat(chosen).as("the refreshes have stopped").isEqualTo(slots);
     }
 
     @Test
-    void a_process_that_stood_still_while_its_monotonic_clock_went_on_does_not_lose_sessions() {
+    void a_process_pause_during_which_the_monotonic_clock_advances_expires_no_session() {
         long session = open();
         pass(HOUR);
         logTime();
@@ -191,7 +193,7 @@ class StampClockTest {
     }
 
     @Test
-    void a_clock_that_jumps_by_more_than_a_week_does_not_take_the_log_along() {
+    void log_time_does_not_follow_a_clock_jump_of_more_than_a_week() {
         long before = logTime();
         wall += 100 * DAY;
         run(60_000);
@@ -204,7 +206,7 @@ class StampClockTest {
     @Test
     void a_clock_that_is_set_for_the_first_time_is_followed_at_once_and_no_session_expires() {
         long now = wall;
-        wall = 40_000; // since 1970
+        wall = 40_000; // The clock is unset and reads 40 s after 1970.
         clock = newClock();
         long founder = open();
         run(30_000);
@@ -213,7 +215,7 @@ class StampClockTest {
         assertThat(logTime()).isEqualTo(wall);
         assertThat(sessions.keepAlive(founder)).isTrue();
 
-        wall = 40_000; // the machine was off for some weeks
+        wall = 40_000; // The machine was switched off for some weeks.
         clock = newClock();
         long session = open();
         run(30_000);
@@ -237,13 +239,13 @@ class StampClockTest {
             wall += 10;
             clock.look();
             clock.lead(chosen);
-            execute(clock.stamp(), Bytes.EMPTY); // nothing is renewed
+            execute(clock.stamp(), Bytes.EMPTY); // No session refresh is proposed.
         }
         assertThat(logTime() - before).isBetween(17_000L, 17_200L);
     }
 
     @Test
-    void whoever_starts_in_a_cluster_with_a_wrong_clock_goes_by_what_others_stamp() {
+    void a_node_that_starts_with_a_wrong_clock_follows_the_timestamps_of_other_leaders() {
         long right = wall;
         sessions.beginBatch(++chosen, right);
         wall += 100 * DAY;
@@ -259,7 +261,7 @@ class StampClockTest {
     }
 
     @Test
-    void a_clock_that_is_read_rarely_is_not_set_back_by_a_long_way_of_catching_up() {
+    void a_rarely_read_clock_is_not_set_back_by_old_timestamps_during_a_long_catch_up() {
         clock.readRarely();
         for (int days = 30; days > 20; days--) {
             sessions.beginBatch(++chosen, wall - days * DAY);
@@ -272,7 +274,7 @@ class StampClockTest {
     }
 
     @Test
-    void a_wrong_clock_that_is_read_rarely_goes_by_what_others_stamp() {
+    void a_wrong_clock_that_is_read_rarely_follows_the_timestamps_of_other_leaders() {
         wall += 100 * DAY;
         clock = newClock();
         clock.readRarely();
@@ -287,7 +289,7 @@ class StampClockTest {
     }
 
     @Test
-    void an_old_slot_that_is_learned_late_does_not_make_a_right_clock_doubtful() {
+    void an_old_slot_that_is_learned_late_does_not_discredit_a_correct_clock() {
         sessions.beginBatch(++chosen, wall - 14 * HOUR);
         clock = newClock();
         sessions.beginBatch(++chosen, wall - 14 * HOUR + 5);
@@ -297,7 +299,9 @@ class StampClockTest {
         assertThat(logTime()).isEqualTo(wall);
     }
 
-    /** For some seconds another member leads, and a slot is learned in each that was stamped so long before. */
+    /**
+     * Follows another leader for the given seconds, and learns one slot per second whose timestamp has the given age.
+     */
     private void follow(int seconds, long ageMillis) {
         for (int i = 0; i < seconds; i++) {
             pass(1_000);
@@ -308,22 +312,22 @@ class StampClockTest {
     }
 
     @Test
-    void old_stamps_are_believed_only_after_five_seconds_without_one_that_is_near() {
+    void old_timestamps_are_trusted_only_after_five_seconds_without_a_recent_one() {
         run(60_000);
         follow(4, 30_000);
         assertThat(clock.stamp()).isEqualTo(wall);
         follow(1, 1_000);
         run(60_000);
         follow(4, 30_000);
-        assertThat(clock.stamp()).as("the doubt has begun anew").isEqualTo(wall);
+        assertThat(clock.stamp()).as("the five seconds have started again").isEqualTo(wall);
         follow(3, 30_000);
         assertThat(clock.stamp()).isEqualTo(wall - 30_000 + StampClock.NEAR_MILLIS);
     }
 
     @Test
-    void a_clock_that_was_set_once_is_not_followed_far_a_second_time() {
+    void only_the_first_large_jump_of_an_unset_clock_is_followed() {
         long now = wall;
-        wall = 40_000; // since 1970
+        wall = 40_000; // The clock is unset and reads 40 s after 1970.
         clock = newClock();
         wall = now;
         run(500);
@@ -334,22 +338,24 @@ class StampClockTest {
     }
 
     @Test
-    void sessions_are_renewed_in_chosen_slots_before_log_time_runs_ahead() {
+    void log_time_jumps_forward_only_after_the_session_refresh_is_chosen() {
         logTime();
         wall += HOUR;
         turn();
         Renewal renewal = clock.renewal();
-        assertThat(renewal.take(BATCH_BYTES).length()).as("though none is open").isPositive();
+        assertThat(renewal.take(BATCH_BYTES).length())
+                .as("a refresh is proposed even if no session is open")
+                .isPositive();
         renewal.proposed(chosen + 1);
         long ahead = sessions.logTimeMillis() + StampClock.NEAR_MILLIS;
         clock.lead(chosen);
-        assertThat(clock.stamp()).as("proposed, not chosen").isEqualTo(ahead);
+        assertThat(clock.stamp()).as("the refresh is proposed but not chosen").isEqualTo(ahead);
         clock.lead(chosen + 1);
         assertThat(clock.stamp()).isGreaterThan(ahead);
     }
 
     @Test
-    void whoever_leads_no_more_keeps_nothing_of_a_renewal_whose_sessions_are_told_later() {
+    void a_dropped_refresh_ignores_a_session_list_that_arrives_later() {
         Renewal renewal = new Renewal(() -> wall, () -> asked = true);
         renewal.begin(wall);
         renewal.drop();

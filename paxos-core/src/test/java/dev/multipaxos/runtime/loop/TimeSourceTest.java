@@ -7,11 +7,11 @@ import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import org.junit.jupiter.api.Test;
 
-/** The clocks of the machine, which all other tests of the runtime replace. */
+/** Tests the system clocks, which all other runtime tests replace with fakes. */
 class TimeSourceTest {
 
     @Test
-    void the_wall_clock_tells_the_date() {
+    void the_wall_clock_returns_the_current_date() {
         assertThat(Instant.ofEpochMilli(TimeSource.SYSTEM.currentTimeMillis()))
                 .isCloseTo(Instant.now(), within(1, ChronoUnit.DAYS));
     }

@@ -17,14 +17,14 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Random first starts: lists that are corrected and changed back, and a second storage for node 1. Never may both of its
- * storages vote in one cluster (decision 32).
+ * Tests random bootstrap schedules, in which member lists are changed and changed back and node 1 has a second storage.
+ * The two storages of node 1 must never both vote in one cluster (decision 32).
  */
 class FoundingSchedulesTest {
     private static final int SCHEDULES = 3_000;
     private static final int STEPS = 120;
 
-    /** What is on the disk of a storage, and the node that runs on it. */
+    /** The durable state of a storage, and the node that runs on it. */
     private static final class Disk {
         private final int node;
         private final long storageId;
@@ -50,7 +50,7 @@ class FoundingSchedulesTest {
             wait = new FoundingWait(identity, founder -> {}, standing.isConfirmed(), 1, 0);
         }
 
-        /** Greets another node, which writes down what it must before it says that it knows this storage. */
+        /** Performs a handshake with another node, which durably records this storage before it acknowledges it. */
         void greet(Disk other) {
             var verdict = other.handshake.judge(0, "there", HelloCodec.encode(identity.hello(other.node, 0, 0, 0)));
             if (verdict.refusal() != null) {
@@ -109,14 +109,14 @@ class FoundingSchedulesTest {
 
     @Test
     @Tag("long")
-    void two_storages_of_one_node_never_vote_in_one_cluster_however_often_lists_are_changed() {
+    void two_storages_of_one_node_never_vote_in_one_cluster_however_often_member_lists_change() {
         for (long seed = 0; seed < SCHEDULES; seed++) {
             assertThat(goesWrong(seed, false)).as("seed %d", seed).isFalse();
         }
     }
 
     @Test
-    void they_would_if_a_change_of_lists_made_a_storage_forget_whom_it_knows() {
+    void both_storages_could_vote_if_a_change_of_the_member_list_erased_the_peer_records() {
         assertThat(IntStream.range(0, SCHEDULES).anyMatch(seed -> goesWrong(seed, true)))
                 .isTrue();
     }

@@ -12,13 +12,13 @@ import dev.multipaxos.wire.Pinned;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** How what two members were founded with is compared. */
+/** Tests the comparison of two members' bootstrap configurations. */
 class FoundingTest {
     private static final List<Founder> MEMBERS = List.of(new Founder(1, "a:1"), new Founder(2, "b:2"));
     private static final FoundingRecord FOUNDING = new FoundingRecord(1, 64, 1_000, 4_000, "majority", 2, 2, MEMBERS);
 
     @Test
-    void limits_are_raised_if_neither_is_lower_and_all_else_is_the_same() {
+    void limits_count_as_raised_if_neither_is_lower_and_all_other_settings_are_equal() {
         assertThat(raises(FOUNDING.withLimits(1_001, 4_000))).isTrue();
         assertThat(raises(FOUNDING.withLimits(1_000, 4_001))).isTrue();
         assertThat(raises(FOUNDING.withLimits(999, 8_000))).isFalse();
@@ -32,7 +32,7 @@ class FoundingTest {
     }
 
     @Test
-    void all_that_differs_is_named_with_both_values() {
+    void every_differing_setting_is_reported_with_both_values() {
         FoundingRecord.Origin past = new FoundingRecord.Origin(0xf, 0xc, 9, 1, false);
         FoundingRecord other = new FoundingRecord(2, 64, 2_000, 8_000, "majority", 2, 2, MEMBERS);
         assertThat(Founding.differences(FOUNDING, "here", other.withOrigin(past), "there"))
@@ -43,13 +43,13 @@ class FoundingTest {
     }
 
     @Test
-    void a_member_of_another_cluster_with_the_id_of_a_known_one_is_not_told_that_it_has_lost_its_memory() {
+    void a_node_of_another_cluster_with_a_known_id_is_not_refused_as_having_lost_its_storage() {
         Handshake handshake = new Handshake(identity(1, FOUNDING));
         handshake.pinned(new Pinned(2, 0xb2, 1, 0));
         NodeIdentity stranger = identity(2, FOUNDING.withLimits(999, 4_000));
         Verdict verdict = handshake.judge(2, "two", HelloCodec.encode(stranger.hello(1, 0, 0, 0)));
         assertThat(verdict.refusal()).contains("founded differently").doesNotContain("earlier version");
-        assertThat(verdict.answer()).as("it is not refused for ever").isEqualTo(Bytes.EMPTY);
+        assertThat(verdict.answer()).as("the refusal is not permanent").isEqualTo(Bytes.EMPTY);
     }
 
     private static NodeIdentity identity(int node, FoundingRecord founding) {

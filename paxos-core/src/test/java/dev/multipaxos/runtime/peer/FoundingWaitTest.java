@@ -26,7 +26,7 @@ class FoundingWaitTest {
 
     private final List<Integer> asked = new ArrayList<>();
 
-    /** Node 1 of so many. */
+    /** Creates the bootstrap barrier of node 1 in a cluster with the given number of initial members. */
     private FoundingWait wait(int founders, boolean confirmed) {
         List<Founder> members = IntStream.rangeClosed(1, founders)
                 .mapToObj(node -> new Founder(node, "host:" + node))
@@ -43,7 +43,7 @@ class FoundingWaitTest {
     }
 
     @Test
-    void more_than_half_of_the_other_founders_must_know_the_storage() {
+    void a_majority_of_the_other_initial_members_must_acknowledge_the_storage() {
         int[] needed = {0, 0, 1, 2, 2, 3, 3, 4};
         for (int founders = 1; founders <= 7; founders++) {
             FoundingWait wait = wait(founders, false);
@@ -55,28 +55,28 @@ class FoundingWaitTest {
                     wait.confirmed();
                 }
             }
-            assertThat(said).as("of %d founders", founders).isEqualTo(needed[founders]);
+            assertThat(said).as("with %d initial members", founders).isEqualTo(needed[founders]);
             assertThat(wait.awaited()).isEmpty();
             assertThat(wait.record()).isEqualTo(new Confirmed(STORAGE));
         }
     }
 
     @Test
-    void a_founder_counts_once_and_only_for_this_storage() {
+    void an_acknowledgement_counts_once_per_initial_member_and_only_for_this_storage() {
         FoundingWait wait = wait(3, false);
         assertThat(wait.agrees(2, new Edge.PinReply(0xff))).isFalse();
         assertThat(wait.awaited()).containsExactly(2, 3);
         assertThat(wait.agrees(2, KNOWN)).isFalse();
         assertThat(wait.agrees(2, KNOWN)).isFalse();
-        assertThat(wait.agrees(1, KNOWN)).as("its own word").isFalse();
-        assertThat(wait.agrees(9, KNOWN)).as("no founder").isFalse();
+        assertThat(wait.agrees(1, KNOWN)).as("the node's own acknowledgement").isFalse();
+        assertThat(wait.agrees(9, KNOWN)).as("node 9 is not an initial member").isFalse();
         assertThat(wait.awaited()).containsExactly(3);
         assertThat(wait.agrees(3, KNOWN)).isTrue();
         assertThat(wait.agrees(3, KNOWN)).as("the record is written once").isFalse();
     }
 
     @Test
-    void those_who_have_not_answered_are_asked_again_until_it_is_over() {
+    void the_request_is_repeated_to_members_that_have_not_responded_until_a_majority_has() {
         FoundingWait wait = wait(4, false);
         wait.ask(ASK_NANOS - 1);
         assertThat(asked).isEmpty();
@@ -94,7 +94,7 @@ class FoundingWaitTest {
     }
 
     @Test
-    void a_confirmed_storage_asks_nobody() {
+    void a_confirmed_storage_sends_no_requests() {
         FoundingWait wait = wait(3, true);
         wait.ask(10 * ASK_NANOS);
         assertThat(asked).isEmpty();
@@ -103,7 +103,7 @@ class FoundingWaitTest {
     }
 
     @Test
-    void one_founder_that_knows_another_storage_stops_a_founding_one_and_not_a_confirmed_one() {
+    void a_peer_that_knows_another_storage_stops_the_node_only_if_its_storage_is_unconfirmed() {
         StorageRefused refused = Objects.requireNonNull(wait(3, false).judge(refusal(Cause.ANOTHER_STORAGE)));
         assertThat(refused.reason()).isEqualTo(Reason.LOST_MEMORY);
         assertThat(refused)
@@ -113,7 +113,7 @@ class FoundingWaitTest {
     }
 
     @Test
-    void an_old_copy_stops_whether_it_was_confirmed_or_not() {
+    void a_stale_data_directory_stops_the_node_whether_or_not_it_was_confirmed() {
         for (boolean confirmed : new boolean[] {false, true}) {
             StorageRefused refused = Objects.requireNonNull(wait(3, confirmed).judge(refusal(Cause.OLD_COPY)));
             assertThat(refused.reason()).isEqualTo(Reason.OLD_COPY);
@@ -124,7 +124,7 @@ class FoundingWaitTest {
     }
 
     @Test
-    void a_node_that_is_no_founder_stops_when_its_id_belongs_to_another_and_is_told_to_take_a_new_one() {
+    void a_joined_node_whose_id_is_taken_stops_with_the_advice_to_use_a_new_id() {
         FoundingRecord founding = HeapSnapshots.FOUNDING;
         NodeIdentity joined = NodeIdentity.of(4, founding, FoundingRecordCodec.encode(founding), STORAGE, 1, 1);
         FoundingWait wait = new FoundingWait(joined, asked::add, true, ASK_NANOS, 0);
