@@ -30,7 +30,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Whole nodes whose disks lose something while they run. */
+/** Tests complete nodes whose disks develop corruption while they run. */
 @Timeout(120)
 class RottenDisksTest {
 
@@ -39,11 +39,11 @@ class RottenDisksTest {
             .withKeepBytes(1_000_000)
             .withUnprovedBytes(0);
 
-    /** A storage that finds the damage that a test wants. */
+    /** A storage that reports the corruption that a test injects. */
     private static final class Rotten implements InvocationHandler {
         private MemoryStorage disk = new MemoryStorage();
         private volatile @Nullable DamageListener listener;
-        private volatile boolean unreadable; // the whole journal
+        private volatile boolean unreadable; // If set, all reads of the journal report corruption.
 
         DurableStorage storage() {
             return (DurableStorage)
@@ -72,7 +72,7 @@ class RottenDisksTest {
             }
         }
 
-        /** {@return the last slot, up to one, of which the journal still holds records; 0 if of none} */
+        /** {@return the last slot up to {@code upTo} that still has records in the journal, or 0 if there is none} */
         long held(long upTo) {
             try {
                 return disk.read(1, 1, upTo, Long.MAX_VALUE, (group, kind, from, to, body) -> {});
@@ -106,7 +106,7 @@ class RottenDisksTest {
                 .storage(disks[id].storage())
                 .transport(network.transport(id))
                 .retention(ON_DEMAND)
-                .limits(Limits.defaults().withAlpha(4).withRing(8)) // whoever is away is not served from memory
+                .limits(Limits.defaults().withAlpha(4).withRing(8)) // A lagging member cannot be served from memory.
                 .listener(new NodeListener() {
                     @Override
                     public void snapshotTaken(long slot, long bytes) {
@@ -125,45 +125,46 @@ class RottenDisksTest {
     }
 
     @Test
-    void what_is_found_damaged_at_rest_is_replaced_by_one_snapshot_and_trimmed_away() {
+    void journal_corruption_found_by_scrubbing_is_repaired_by_one_snapshot_and_a_trim() {
         PaxosNode<Long, Long> node = start(1, "1=local:1");
         propose(node, 20);
         long slot = node.snapshot().join();
         await(() -> disks[1].disk.trimmedUpTo(1) == slot);
-        assertThat(disks[1].held(slot)).as("kept for members that lag").isEqualTo(slot);
+        assertThat(disks[1].held(slot))
+                .as("the log is retained for lagging members")
+                .isEqualTo(slot);
 
         long upTo = disks[1].disk.durablePosition();
         disks[1].listener().journalDamaged("somewhere", upTo);
         await(() -> disks[1].held(slot) == 0);
         await(() -> taken.size() == 2);
-        disks[1].listener().journalDamaged("somewhere", upTo); // as in every round
+        disks[1].listener().journalDamaged("somewhere", upTo); // Every scrubbing round repeats the report.
         propose(node, 20);
         assertThat(node.snapshot().join()).isGreaterThan(slot);
-        await(() -> taken.size() >= 3); // the listener may hear of it later than who asked
-        assertThat(taken)
-                .as("though nothing was executed since, and once")
-                .hasSize(3)
-                .startsWith(slot, slot);
-        assertThat(disks[1].held(slot + 20)).as("what is whole is kept").isGreaterThan(slot);
+        await(() -> taken.size() >= 3); // The listener may be notified after the caller.
+        assertThat(taken).as("one repair snapshot at the same slot").hasSize(3).startsWith(slot, slot);
+        assertThat(disks[1].held(slot + 20))
+                .as("the intact part of the journal is retained")
+                .isGreaterThan(slot);
     }
 
     @Test
-    void a_snapshot_that_is_found_damaged_at_rest_is_taken_again() {
+    void a_snapshot_that_scrubbing_finds_corrupt_is_taken_again() {
         PaxosNode<Long, Long> node = start(1, "1=local:1");
         propose(node, 20);
         long slot = node.snapshot().join();
-        disks[1].listener().snapshotDamaged(new SnapshotStore.Id(1, slot - 1, 7, 7)); // replaced already
-        disks[1].listener().snapshotDamaged(new SnapshotStore.Id(2, slot, 7, 7)); // another group's
+        disks[1].listener().snapshotDamaged(new SnapshotStore.Id(1, slot - 1, 7, 7)); // Already replaced.
+        disks[1].listener().snapshotDamaged(new SnapshotStore.Id(2, slot, 7, 7)); // Belongs to another group.
         disks[1].listener().snapshotDamaged(new SnapshotStore.Id(1, slot, 7, 7));
         await(() -> taken.size() == 2);
         propose(node, 1);
         long next = node.snapshot().join();
-        await(() -> taken.size() >= 3); // the listener may hear of it later than who asked
+        await(() -> taken.size() >= 3); // The listener may be notified after the caller.
         assertThat(taken).containsExactly(slot, slot, next);
     }
 
     @Test
-    void a_repair_that_fails_is_tried_again_without_another_report() {
+    void a_failed_repair_is_retried_without_another_report() {
         PaxosNode<Long, Long> node = start(1, "1=local:1");
         propose(node, 20);
         long slot = node.snapshot().join();
@@ -174,7 +175,7 @@ class RottenDisksTest {
     }
 
     @Test
-    void a_state_machine_with_a_store_of_its_own_needs_no_snapshot_to_let_go_of_what_is_damaged() {
+    void a_durable_state_machine_needs_no_snapshot_to_trim_a_corrupt_journal() {
         OwnStoreTest.Sum machine = new OwnStoreTest.Sum(new OwnStoreTest.Committed(0, 0, Map.of()));
         PaxosNode<Long, Long> node = start(machine, 1, "1=local:1");
         propose(node, 40);
@@ -189,7 +190,7 @@ class RottenDisksTest {
     }
 
     @Test
-    void a_node_whose_journal_cannot_be_read_sends_its_snapshot_instead_and_goes_on() {
+    void a_node_with_an_unreadable_journal_sends_a_snapshot_instead_and_keeps_running() {
         String[] members = {"1=local:1", "2=local:2", "3=local:3"};
         PaxosNode<Long, Long> one = start(1, members);
         PaxosNode<Long, Long> two = start(2, members);
@@ -206,8 +207,8 @@ class RottenDisksTest {
 
         PaxosNode<Long, Long> again = start(3, members);
         await(() -> again.status().log().executedSlot() >= slot);
-        await(() -> again.status().snapshot().slot() > 0); // which it was sent
-        await(() -> !taken.isEmpty()); // its sender's listener may be told after it was sent
+        await(() -> again.status().snapshot().slot() > 0); // It has received a snapshot.
+        await(() -> !taken.isEmpty()); // The sender's listener may be notified after the transfer.
         propose(one, 20);
         assertThat(nodes[1].status().failure()).isNull();
         assertThat(nodes[2].status().failure()).isNull();

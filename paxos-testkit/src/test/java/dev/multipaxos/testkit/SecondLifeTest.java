@@ -27,7 +27,7 @@ class SecondLifeTest {
 
     private static final Membership MEMBERS = Membership.of("1=local:1", "2=local:2", "3=local:3");
 
-    /** Notes what a node asks others, in all its lives. */
+    /** Records the ids of a node's requests to its peers, across restarts. */
     private static final class Overheard extends PassingTransport {
         private final Queue<String> asked;
 
@@ -62,11 +62,11 @@ class SecondLifeTest {
     }
 
     @Test
-    void a_question_never_has_the_number_of_one_that_was_asked_in_an_earlier_life() {
+    void request_ids_are_not_reused_after_a_restart() {
         List<MemoryStorage> disks = List.of(new MemoryStorage(), new MemoryStorage(), new MemoryStorage());
         List<Queue<String>> asked =
                 List.of(new ConcurrentLinkedQueue<>(), new ConcurrentLinkedQueue<>(), new ConcurrentLinkedQueue<>());
-        for (int life = 1; life <= 2; life++) { // at least one of three follows in both
+        for (int life = 1; life <= 2; life++) { // At least one of the three nodes is a follower in both runs.
             LocalNetwork network = new LocalNetwork(life);
             List<PaxosNode<Long, Long>> nodes = new ArrayList<>();
             for (int id = 1; id <= 3; id++) {

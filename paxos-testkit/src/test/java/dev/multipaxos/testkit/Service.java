@@ -15,10 +15,10 @@ import java.util.function.IntFunction;
 import java.util.function.Supplier;
 
 /**
- * Three members on sockets of this machine, with any state machine, and a client of theirs.
+ * Three members with any state machine, and a client, connected over local sockets.
  *
- * @param <C> commands
- * @param <R> their answers
+ * @param <C> the type of commands
+ * @param <R> the type of results
  */
 final class Service<C, R> implements AutoCloseable {
 
@@ -33,18 +33,18 @@ final class Service<C, R> implements AutoCloseable {
     private final Codec<R> answers;
 
     /**
-     * Starts all of them.
+     * Starts the members and the client.
      *
-     * @param machines makes one for each start
-     * @param commands each member's codec; that of the client is member 0's
-     * @param answers everybody's codec
+     * @param machines creates a state machine for each start of a member
+     * @param commands returns the command codec for a member id, or for the client if the id is 0
+     * @param answers the result codec of all members and the client
      */
     Service(Supplier<StateMachine<C, R>> machines, IntFunction<Codec<C>> commands, Codec<R> answers)
             throws IOException {
         this(machines, commands, answers, false);
     }
 
-    /** {@return the same with a {@link SteadyLeader}} */
+    /** {@return a service with a {@link SteadyLeader}} */
     static <C, R> Service<C, R> steady(
             Supplier<StateMachine<C, R>> machines, IntFunction<Codec<C>> commands, Codec<R> answers)
             throws IOException {
@@ -90,21 +90,21 @@ final class Service<C, R> implements AutoCloseable {
                 .start();
     }
 
-    /** Stops a member for as long as something happens, then starts it with what its disk holds. */
+    /** Stops a member, runs an action, and restarts the member on its disk. */
     void without(int id, Runnable what) {
         node(id).close();
         what.run();
         nodes.set(id - 1, started(id, TIMING));
     }
 
-    /** Stops all members, then starts them with what their disks hold. */
+    /** Stops all members and restarts them on their disks. */
     void restartAll() {
         nodes.forEach(PaxosNode::close);
         nodes.clear();
         startAll();
     }
 
-    /** {@return where a member is} */
+    /** {@return the address of a member} */
     String address(int id) {
         return addresses[id - 1];
     }
@@ -113,7 +113,7 @@ final class Service<C, R> implements AutoCloseable {
         return nodes.get(id - 1);
     }
 
-    /** Waits until all members agree on who leads. {@return who does} */
+    /** Waits until all members agree on a leader. {@return the leader's id} */
     int awaitLeader() {
         Cluster.await(() -> node(1).status().leader() != 0
                 && nodes.stream().map(node -> node.status().leader()).distinct().count() == 1);

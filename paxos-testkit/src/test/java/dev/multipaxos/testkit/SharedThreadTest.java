@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A node whose protocol runs on the thread that serves the connections, or on one of its own: nothing else tells them apart. */
+/** Checks that a node behaves the same whether its event loop runs on the transport's thread or on its own thread. */
 @Timeout(120)
 class SharedThreadTest {
 
@@ -48,7 +48,7 @@ class SharedThreadTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void commands_are_executed_and_a_close_leaves_no_thread(boolean shares) {
+    void commands_are_executed_and_close_stops_all_threads(boolean shares) {
         Trap trap = new Trap(transport(shares));
         CompletableFuture<String> thread = new CompletableFuture<>();
         try (PaxosNode<Long, Long> node = start(trap.transport(), new CompletableFuture<>())) {
@@ -63,7 +63,7 @@ class SharedThreadTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void close_on_the_thread_of_the_protocol_begins_the_end_and_returns(boolean shares) {
+    void close_on_the_event_loop_starts_the_shutdown_and_returns(boolean shares) {
         Trap trap = new Trap(transport(shares));
         CompletableFuture<Void> returned = new CompletableFuture<>();
         PaxosNode<Long, Long> node = start(trap.transport(), new CompletableFuture<>());
@@ -73,13 +73,13 @@ class SharedThreadTest {
         });
         returned.join();
         assertThatThrownBy(() -> node.propose(1L).join()).hasCauseInstanceOf(PaxosException.NodeStopped.class);
-        node.close(); // waits for the rest
+        node.close(); // Waits for the shutdown to finish.
         assertThatNothingRuns();
     }
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void what_is_thrown_in_a_turn_stops_the_node(boolean shares) {
+    void an_error_on_the_event_loop_stops_the_node(boolean shares) {
         Trap trap = new Trap(transport(shares));
         CompletableFuture<Throwable> stopped = new CompletableFuture<>();
         Error broken = new AssertionError("broken");
@@ -94,17 +94,17 @@ class SharedThreadTest {
         assertThatNothingRuns();
     }
 
-    /** By the order of a try with resources, for instance. */
+    /** The order of resources in a try-with-resources statement can cause this. */
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void a_transport_that_the_application_closes_first_does_not_keep_the_node_from_ending(boolean shares) {
+    void a_node_shuts_down_even_if_the_application_closes_its_transport_first(boolean shares) {
         CompletableFuture<Throwable> stopped = new CompletableFuture<>();
         NettyTransport transport = transport(shares);
         PaxosNode<Long, Long> node = start(transport, stopped);
         assertThat(node.propose(1L).join()).isEqualTo(1);
 
         transport.close();
-        if (shares) { // nobody takes turns any more
+        if (shares) { // The event loop has lost its thread.
             assertThat(stopped.join()).hasMessageContaining("closed before its node");
         }
         node.close();

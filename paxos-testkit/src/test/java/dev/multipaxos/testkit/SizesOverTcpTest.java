@@ -20,14 +20,11 @@ import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/**
- * Commands and answers whose sizes lie around those of a batch, a chunk and a frame, all the way from a client and
- * back.
- */
+/** Sends commands and results with sizes near the batch, chunk and frame limits from a client and back. */
 @Timeout(300)
 class SizesOverTcpTest {
 
-    /** Answers with the command, and remembers what there was in one number. */
+    /** Returns each command, and keeps a running hash of all commands. */
     private static final class Echo implements StateMachine<Bytes, Bytes> {
         private long hash;
 
@@ -75,7 +72,7 @@ class SizesOverTcpTest {
     }
 
     @Test
-    void what_is_sent_comes_back_and_reaches_a_member_that_was_away() throws Exception {
+    void commands_of_boundary_sizes_are_echoed_intact_and_reach_a_member_that_was_offline() throws Exception {
         try (Service<Bytes, Bytes> service = new Service<>(Echo::new, id -> Codec.bytes(), Codec.bytes())) {
             service.awaitLeader();
             Cluster.awaitFounded(service.nodes.toArray(PaxosNode[]::new));

@@ -32,15 +32,15 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Whole nodes of which one was away until the others' logs began behind it. */
+/** Tests snapshot transfers to a node that was offline until the others had trimmed the slots that it needs. */
 @Timeout(120)
 class SnapshotTransfersTest {
 
     private static final Retention ON_DEMAND =
             Retention.defaults().withSnapshotEveryBytes(0).withKeepBytes(0).withUnprovedBytes(0);
 
-    /** A counter with some megabytes beside it. */
-    @SuppressWarnings("NonAtomicVolatileUpdate") // one thread writes
+    /** A counter whose snapshots are padded to several megabytes. */
+    @SuppressWarnings("NonAtomicVolatileUpdate") // Only one thread writes.
     private static final class HeavySum implements StateMachine<Long, Long> {
         private static final int FILLING_BYTES = 3 << 20;
         private final int fillingBytes;
@@ -110,7 +110,7 @@ class SnapshotTransfersTest {
                 .transport(transports.apply(id))
                 .timing(timing)
                 .retention(retention)
-                .limits(Limits.defaults().withAlpha(4).withRing(8)) // whoever is away is not served from memory
+                .limits(Limits.defaults().withAlpha(4).withRing(8)) // A lagging member cannot be served from memory.
                 .listener(new NodeListener() {
                     @Override
                     public void snapshotTransferStarted(SnapshotTransfer transfer) {
@@ -145,7 +145,7 @@ class SnapshotTransfersTest {
         return sum;
     }
 
-    /** Node 3 is away while the others' logs are trimmed. */
+    /** Keeps node 3 offline while the others trim their logs. */
     private PaxosNode<Long, Long> leaveThreeBehind() {
         PaxosNode<Long, Long> one = start(1);
         PaxosNode<Long, Long> two = start(2);
@@ -163,20 +163,20 @@ class SnapshotTransfersTest {
     }
 
     @Test
-    void a_node_that_was_away_returns_by_a_snapshot() {
+    void a_node_that_was_offline_catches_up_from_a_snapshot() {
         PaxosNode<Long, Long> one = leaveThreeBehind();
         propose(one, 30);
         PaxosNode<Long, Long> three = start(3);
 
         await(() -> sums[3].sum == 250);
-        await(() -> !received.isEmpty()); // The listener has a thread of its own.
+        await(() -> !received.isEmpty()); // The listener runs on its own thread.
         assertThat(sums[3].restored).isEqualTo(1);
         assertThat(received).hasSize(1);
         assertThat(received.element().bytes()).isGreaterThan(HeavySum.FILLING_BYTES);
         assertThat(propose(three, 1)).isEqualTo(251);
         await(() -> three.status().snapshot().transfers().isEmpty());
 
-        crash(3); // and it has it for good
+        crash(3); // The received snapshot is durable.
         start(3);
         await(() -> sums[3].sum == 251);
         assertThat(sums[3].restored).isEqualTo(1);
@@ -184,7 +184,7 @@ class SnapshotTransfersTest {
     }
 
     @Test
-    void a_slow_receiver_finds_the_log_behind_its_snapshot_though_others_are_taken_meanwhile() {
+    void the_log_after_a_snapshot_is_retained_for_a_slow_receiver_while_newer_snapshots_are_taken() {
         retention = ON_DEMAND.withTransferBytesPerSecond(2 << 20);
         PaxosNode<Long, Long> one = leaveThreeBehind();
         start(3);
@@ -197,11 +197,11 @@ class SnapshotTransfersTest {
         }
         long sum = propose(one, 1);
         await(() -> sums[3].sum == sum);
-        await(() -> !received.isEmpty()); // The listener has a thread of its own.
-        assertThat(received).as("one was enough").hasSize(1);
+        await(() -> !received.isEmpty()); // The listener runs on its own thread.
+        assertThat(received).as("one transfer was enough").hasSize(1);
     }
 
-    /** Node 3 asks for a snapshot, and goes on asking, but no part of it gets through. {@return who sends it} */
+    /** Starts a transfer to node 3 in which all chunks are dropped while node 3 keeps asking. {@return the sender} */
     private int sendInVain() {
         fillingBytes = 1 << 16;
         retention = Retention.defaults()
@@ -234,13 +234,13 @@ class SnapshotTransfersTest {
 
     @Test
     @SuppressWarnings("unchecked")
-    void a_receiver_that_lives_but_gets_nowhere_does_not_make_the_journal_grow_for_ever() {
+    void a_receiver_that_makes_no_progress_does_not_make_the_journal_grow_without_bound() {
         int provider = sendInVain();
         PaxosNode<Long, Long> one = (PaxosNode<Long, Long>) nodes[1];
         long sent = nodes[provider].status().snapshot().transfers().get(0).slot();
         long sum = propose(one, 10);
         await(() -> sums[provider].sum == sum);
-        // No command is proposed while it is written, so the journal stays far below what may be held.
+        // No command is proposed while the snapshot is written, so the journal stays far below the retention limit.
         assertThat(nodes[provider].snapshot().join()).isGreaterThan(sent);
         propose(one, 10);
         assertThat(disks[provider].trimmedUpTo(1)).as("held").isLessThanOrEqualTo(sent);
@@ -252,24 +252,24 @@ class SnapshotTransfersTest {
 
     @Test
     @SuppressWarnings("unchecked")
-    void a_disk_with_little_room_holds_nothing_for_a_receiver() {
+    void a_sender_that_is_low_on_disk_space_retains_no_log_for_a_receiver() {
         int provider = sendInVain();
         PaxosNode<Long, Long> one = (PaxosNode<Long, Long>) nodes[1];
         long sent = nodes[provider].status().snapshot().transfers().get(0).slot();
         long sum = propose(one, 10);
-        await(() -> sums[provider].sum == sum); // The one snapshot that makes room must lie behind that which is sent.
+        await(() -> sums[provider].sum == sum); // The snapshot that frees space must be newer than the one being sent.
         disks[provider].pretend(new DiskSpace(DiskSpace.Level.LOW, 1_000));
         await(() -> disks[provider].trimmedUpTo(1) > sent);
         returnsInTheEnd(one);
     }
 
     @Test
-    void commands_and_reads_go_on_over_tcp_while_a_snapshot_is_on_its_way() throws IOException {
+    void commands_and_reads_continue_over_tcp_during_a_snapshot_transfer() throws IOException {
         int[] ports = Ports.free(3);
         members = Membership.of("1=127.0.0.1:" + ports[0], "2=127.0.0.1:" + ports[1], "3=127.0.0.1:" + ports[2]);
         transports = id -> NettyTransport.tcp();
-        timing = Timing.defaults().withElection(Duration.ofSeconds(1)); // a slow machine is no dead leader
-        retention = ON_DEMAND.withTransferBytesPerSecond(512 << 10); // for as long as several elections
+        timing = Timing.defaults().withElection(Duration.ofSeconds(1)); // Avoids elections on a slow machine.
+        retention = ON_DEMAND.withTransferBytesPerSecond(512 << 10); // The transfer lasts several election timeouts.
         PaxosNode<Long, Long> one = leaveThreeBehind();
         int leader = one.status().leader();
         start(3);
@@ -282,7 +282,7 @@ class SnapshotTransfersTest {
         }
         long sum = propose(one, 1);
         await(() -> sums[3].sum == sum);
-        await(() -> !received.isEmpty()); // The listener has a thread of its own.
+        await(() -> !received.isEmpty()); // The listener runs on its own thread.
         assertThat(received).hasSize(1);
         assertThat(one.status().leader()).as("nobody was missed").isEqualTo(leader);
     }

@@ -31,30 +31,33 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Programs whose snapshots cannot be read, or are read in part, on all members; and what their correction finds. */
+/**
+ * Tests applications whose snapshots are unreadable or only partly read on all members, and checks that a fixed version
+ * recovers all data.
+ */
 @Timeout(120)
 class SnapshotTrialTest {
 
-    /** What a program does with its snapshots. */
+    /** How the application writes and restores snapshots. */
     private enum Program {
         RIGHT,
         /** Its {@code writeTo} forgets to flush. */
         WRITES_NOTHING,
         /** Its {@code writeTo} writes the first half twice. */
         WRITES_HALF_TWICE,
-        /** Its format ends with something that its {@code restore} does not need. */
+        /** Its snapshot ends with a trailer that {@code restore} does not read. */
         WRITES_A_TRAILER,
-        /** Its {@code restore} is content with half. */
+        /** Its {@code restore} reads only half of the numbers. */
         READS_HALF,
-        /** Its {@code restore} wants more than there is. */
+        /** Its {@code restore} reads past the end. */
         READS_MORE,
-        /** Its {@code restore} takes what it reads for the size of an array. */
+        /** Its {@code restore} allocates an array that is too large, as if it had misread a length. */
         ASKS_FOR_ALL_MEMORY,
-        /** Its {@code restore} goes on until it has seen a byte that never comes. */
+        /** Its {@code restore} loops until it reads a byte that never arrives. */
         READS_FOR_EVER
     }
 
-    /** The numbers that it was told, in order. */
+    /** Stores all commands in order. */
     private static final class Numbers implements StateMachine<Long, Long> {
         private final Program program;
         private final List<Long> all = new ArrayList<>();
@@ -131,7 +134,7 @@ class SnapshotTrialTest {
         return node;
     }
 
-    /** Starts all members; those that refuse do so once. {@return how many did} */
+    /** Starts all members, and retries a failed start once. {@return the number of failed starts} */
     private int startAll(int size, Program program) {
         int refused = 0;
         for (int id = 1; id <= size; id++) {
@@ -181,7 +184,7 @@ class SnapshotTrialTest {
         }
     }
 
-    /** A disk is full when a snapshot is written. */
+    /** Requests a snapshot on every member and makes it fail with a full disk. */
     private void snapshotsFail(int size) {
         for (int id = 1; id <= size; id++) {
             disks[id].failNextSnapshot("no space left on device");
@@ -189,7 +192,10 @@ class SnapshotTrialTest {
         }
     }
 
-    /** Two lives of a program with a fault, each with a snapshot on every member, and a crash of all; then it is corrected. */
+    /**
+     * Runs a buggy application twice, each time with a snapshot and a crash of every member. Then checks that the fixed
+     * application has all commands.
+     */
     private void isCorrected(int size, Program fault, Program correction) {
         startAll(size, fault);
         propose(12);
@@ -212,7 +218,7 @@ class SnapshotTrialTest {
     }
 
     @Test
-    void whatever_is_wrong_with_the_snapshots_of_all_members_the_corrected_program_has_everything() {
+    void a_fixed_application_recovers_all_commands_after_any_snapshot_bug_on_all_members() {
         for (Program fault : Program.values()) {
             isCorrected(3, fault, Program.RIGHT);
             Arrays.fill(disks, null);
@@ -222,7 +228,7 @@ class SnapshotTrialTest {
     }
 
     @Test
-    void a_program_that_is_not_corrected_comes_up_at_every_second_start_at_the_latest() {
+    void an_application_with_a_snapshot_bug_starts_on_the_second_attempt() {
         int numbers = 0;
         for (int life = 0; life < 5; life++) {
             int refused = startAll(1, Program.WRITES_NOTHING);
@@ -236,7 +242,7 @@ class SnapshotTrialTest {
     }
 
     @Test
-    void a_snapshot_that_a_start_has_restored_takes_the_place_of_the_log() {
+    void a_snapshot_that_was_restored_at_startup_replaces_the_log() {
         startAll(1, Program.RIGHT);
         propose(5);
         long slot = nodes.get(0).snapshot().join();
@@ -248,7 +254,7 @@ class SnapshotTrialTest {
     }
 
     @Test
-    void a_snapshot_on_trial_counts_as_soon_as_the_disk_has_little_room() {
+    void an_unverified_snapshot_is_promoted_when_disk_space_is_low() {
         startAll(1, Program.RIGHT);
         propose(5);
         long slot = nodes.get(0).snapshot().join();
@@ -258,7 +264,7 @@ class SnapshotTrialTest {
     }
 
     @Test
-    void the_log_is_let_go_when_too_much_of_it_has_gathered() {
+    void the_log_is_trimmed_when_it_exceeds_the_limit_for_unverified_snapshots() {
         disks[1] = new MemoryStorage();
         Retention little = Retention.defaults()
                 .withSnapshotEveryBytes(1_000)
@@ -274,7 +280,7 @@ class SnapshotTrialTest {
     }
 
     @Test
-    void files_hold_a_snapshot_on_trial_and_what_becomes_of_it(@TempDir Path directory) {
+    void file_storage_persists_unverified_snapshots_and_their_promotion_or_dismissal(@TempDir Path directory) {
         int numbers = 0;
         for (Program program : List.of(
                 Program.WRITES_NOTHING, Program.WRITES_NOTHING, Program.READS_HALF, Program.RIGHT, Program.RIGHT)) {
@@ -296,7 +302,7 @@ class SnapshotTrialTest {
     }
 
     @Test
-    void a_snapshot_that_counts_and_cannot_be_restored_stays_for_the_corrected_program() {
+    void a_verified_snapshot_that_cannot_be_restored_is_kept_for_the_fixed_application() {
         startAll(1, Program.RIGHT);
         propose(5);
         nodes.get(0).snapshot().join();
@@ -313,7 +319,7 @@ class SnapshotTrialTest {
         assertThat(machines[1].all).isEqualTo(numbers(5));
     }
 
-    /** A snapshot counts, the log was trimmed to it, and it rots; then there is another one, on trial. */
+    /** Corrupts a verified snapshot to which the log was trimmed, and then takes a newer, unverified snapshot. */
     private void rotsBehindOneOnTrial(Program program) {
         startAll(1, Program.RIGHT);
         propose(5);
@@ -332,7 +338,7 @@ class SnapshotTrialTest {
     }
 
     @Test
-    void a_snapshot_on_trial_that_was_read_in_part_counts_if_the_one_before_is_damaged() {
+    void a_partly_read_unverified_snapshot_is_promoted_if_the_previous_snapshot_is_corrupt() {
         rotsBehindOneOnTrial(Program.WRITES_A_TRAILER);
         for (int i = 0; i < 3; i++) {
             startAndKeepNoLog(Program.WRITES_A_TRAILER);
@@ -342,7 +348,7 @@ class SnapshotTrialTest {
     }
 
     @Test
-    void a_snapshot_on_trial_that_cannot_be_restored_stays_if_the_one_before_is_damaged() {
+    void an_unverified_snapshot_that_cannot_be_restored_is_kept_if_the_previous_snapshot_is_corrupt() {
         rotsBehindOneOnTrial(Program.RIGHT);
         for (int i = 0; i < 2; i++) {
             assertThatThrownBy(() -> startAndKeepNoLog(Program.READS_MORE))
@@ -354,7 +360,7 @@ class SnapshotTrialTest {
     }
 
     @Test
-    void a_start_with_another_founding_is_refused_before_a_snapshot_on_trial_is_touched() {
+    void a_changed_bootstrap_configuration_is_rejected_before_an_unverified_snapshot_is_restored() {
         startAll(1, Program.RIGHT);
         propose(5);
         nodes.get(0).snapshot().join();
@@ -374,7 +380,7 @@ class SnapshotTrialTest {
     }
 
     @Test
-    void snapshots_that_a_start_could_not_restore_do_not_take_the_place_of_the_log() {
+    void after_a_failed_restore_unverified_snapshots_do_not_replace_the_log() {
         disks[1] = new MemoryStorage();
         Retention little = Retention.defaults()
                 .withSnapshotEveryBytes(1_000)
@@ -386,14 +392,14 @@ class SnapshotTrialTest {
         crashAll(1);
         assertThatThrownBy(() -> start(1, 1, Program.WRITES_NOTHING, little, disks[1]))
                 .hasMessageContaining("The next start does without");
-        start(1, 1, Program.WRITES_NOTHING, little, disks[1]); // by a supervisor: nobody has noticed
+        start(1, 1, Program.WRITES_NOTHING, little, disks[1]); // A supervisor restarts it unnoticed.
         propose(500);
         await(() -> nodes.get(0).status().snapshot().slot() > 0);
         crashAll(1);
-        assertThatThrownBy(() -> start(1, 1, Program.RIGHT, little, disks[1])) // the latest is as bad as the first
+        assertThatThrownBy(() -> start(1, 1, Program.RIGHT, little, disks[1])) // The latest snapshot has the same bug.
                 .hasMessageContaining("The next start does without");
         start(1, 1, Program.RIGHT, little, disks[1]);
-        await(() -> machines[1].all.size() >= 505); // what was chosen last is executed once the node leads
+        await(() -> machines[1].all.size() >= 505); // The last chosen slots are executed once the node leads.
         assertThat(machines[1].all).isEqualTo(numbers(5, 500));
     }
 }

@@ -23,20 +23,22 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Whole nodes that take snapshots, trim their journals, and start from what is left. */
+/** Tests complete nodes that take snapshots, trim their journals and restart. */
 @Timeout(120)
 class SnapshotsTest extends SummingNodes {
 
     @Test
-    void a_node_starts_from_its_snapshot_and_executes_only_what_lies_behind_it() {
+    void a_node_starts_from_its_snapshot_and_replays_only_the_commands_after_it() {
         PaxosNode<Long, Long> node = start(1, 1, ON_DEMAND);
-        assertThat(node.snapshot().join()).as("nothing to take").isZero();
+        assertThat(node.snapshot().join()).as("no slot has been executed").isZero();
         for (int i = 0; i < 50; i++) {
             propose(node, 1);
         }
         long slot = node.snapshot().join();
-        assertThat(node.snapshot().join()).as("nothing was executed since").isEqualTo(slot);
-        await(() -> !taken.isEmpty()); // the listener has a thread of its own
+        assertThat(node.snapshot().join())
+                .as("no slot was executed since the last snapshot")
+                .isEqualTo(slot);
+        await(() -> !taken.isEmpty()); // The listener runs on its own thread.
         assertThat(taken).containsExactly(slot);
         assertThat(node.status().snapshot().slot()).isEqualTo(slot);
         assertThat(node.status().snapshot().time()).isNotNull();
@@ -52,12 +54,12 @@ class SnapshotsTest extends SummingNodes {
     }
 
     @Test
-    void three_nodes_take_snapshots_as_their_journals_grow_and_start_again_from_them() {
+    void three_nodes_take_snapshots_as_their_journals_grow_and_restart_from_them() {
         for (int life = 1; life <= 4; life++) {
             for (int id = 1; id <= 3; id++) {
                 start(id, 3, SMALL);
                 assertThat(sums[id].restored)
-                        .as("its own, and perhaps a member's")
+                        .as("restores its own snapshot, and possibly one from a peer")
                         .isGreaterThanOrEqualTo(life == 1 ? 0 : 1);
             }
             for (int i = 0; i < 60; i++) {
@@ -65,7 +67,7 @@ class SnapshotsTest extends SummingNodes {
             }
             for (int id = 1; id <= 3; id++) {
                 PaxosNode<?, ?> node = nodes[id];
-                await(() -> node.status().snapshot().slot() > 0); // followers too
+                await(() -> node.status().snapshot().slot() > 0); // Followers take snapshots too.
             }
             long sum = 60L * life;
             await(() -> sums[1].sum == sum && sums[2].sum == sum && sums[3].sum == sum);
@@ -79,7 +81,7 @@ class SnapshotsTest extends SummingNodes {
     }
 
     @Test
-    void a_state_machine_that_cannot_be_captured_or_written_costs_the_snapshot_only() {
+    void an_exception_while_capturing_or_writing_a_snapshot_fails_only_that_snapshot() {
         PaxosNode<Long, Long> node = start(1, 1, ON_DEMAND);
         propose(node, 1);
         sums[1].inSnapshot = new IllegalArgumentException("no picture today");
@@ -99,11 +101,11 @@ class SnapshotsTest extends SummingNodes {
     }
 
     @Test
-    void a_full_disk_costs_the_snapshot_only_and_it_is_tried_again_when_the_journal_has_grown() {
+    void a_snapshot_that_fails_on_a_full_disk_is_retried_when_the_journal_has_grown() {
         PaxosNode<Long, Long> node = start(1, 1, SMALL);
         disks[1].failNextSnapshot("no space left on device");
         while (node.status().snapshot().slot()
-                == 0) { // however fast it grows, and however late the first attempt is made
+                == 0) { // The loop does not depend on the journal's growth rate or the time of the first attempt.
             propose(node, 1);
         }
         assertThat(node.status().failure()).isNull();
@@ -125,15 +127,15 @@ class SnapshotsTest extends SummingNodes {
         assertThat(first).isNotDone();
         sums[1].mayWrite.countDown();
         assertThat(second.join())
-                .as("of what was executed when it was asked for")
+                .as("covers all slots that were executed before the request")
                 .isGreaterThan(first.join());
         assertThat(third.join()).isEqualTo(second.join());
-        await(() -> taken.size() == 2); // the listener has a thread of its own
+        await(() -> taken.size() == 2); // The listener runs on its own thread.
         assertThat(taken).containsExactly(first.join(), second.join());
     }
 
     @Test
-    void a_snapshot_that_is_being_written_when_the_node_is_closed_is_whole_or_not_there() {
+    void closing_a_node_while_it_writes_a_snapshot_leaves_no_partial_snapshot() {
         PaxosNode<Long, Long> node = start(1, 1, ON_DEMAND);
         propose(node, 1);
         CompletableFuture<Long> open;
@@ -149,7 +151,7 @@ class SnapshotsTest extends SummingNodes {
     }
 
     @Test
-    void a_damaged_snapshot_does_not_matter_while_the_log_reaches_back_to_the_first_slot() {
+    void a_corrupt_snapshot_is_ignored_while_the_log_starts_at_the_first_slot() {
         PaxosNode<Long, Long> node = start(1, 1, ON_DEMAND);
         propose(node, 1);
         long slot = executedSlot(node);
@@ -165,7 +167,7 @@ class SnapshotsTest extends SummingNodes {
     }
 
     @Test
-    void a_snapshot_that_makes_no_sense_is_not_shown_to_the_state_machine() {
+    void a_malformed_snapshot_is_not_passed_to_the_state_machine() {
         PaxosNode<Long, Long> node = start(1, 1, ON_DEMAND);
         propose(node, 1);
         long slot = executedSlot(node);
@@ -176,19 +178,19 @@ class SnapshotsTest extends SummingNodes {
         assertThat(sums[1].restored).isZero();
     }
 
-    /** The slot of the only command: it shows in the status behind its answer. */
+    /** Returns the slot of the only command. The status may show it only after the command has returned. */
     private static long executedSlot(PaxosNode<?, ?> node) {
         await(() -> node.status().log().executedSlot() > 0);
         return node.status().log().executedSlot();
     }
 
-    /** A snapshot whose checksums are right, and nothing else. */
+    /** Stores a snapshot with valid checksums and malformed content. */
     private void storeNonsense(long slot) {
         store(disks[1], slot, new byte[] {7, 7, 7});
     }
 
     @Test
-    void a_start_without_the_snapshot_that_a_trimmed_log_needs_says_what_is_missing() throws StorageException {
+    void a_start_without_the_snapshot_that_a_trimmed_log_needs_reports_the_missing_file() throws StorageException {
         PaxosNode<Long, Long> node = start(1, 1, ON_DEMAND);
         propose(node, 1);
         long slot = node.snapshot().join();
@@ -210,7 +212,7 @@ class SnapshotsTest extends SummingNodes {
     }
 
     @Test
-    void files_go_as_snapshots_are_taken_and_every_start_finds_the_whole_state(@TempDir Path directory)
+    void snapshots_allow_old_files_to_be_deleted_and_every_restart_recovers_the_full_state(@TempDir Path directory)
             throws IOException {
         Retention often = Retention.defaults()
                 .withSnapshotEveryBytes(40_000)
@@ -231,11 +233,13 @@ class SnapshotsTest extends SummingNodes {
             node.close();
             assertThat(sums[1].restored).isEqualTo(life == 1 ? 0 : 1);
         }
-        start(1, 1, often, FileStorage.at(place).withSegmentBytes(16 << 10)).close(); // deletes what a close has left
-        assertThat(size(place)).as("four lives of 400 commands each").isLessThan(10L * (16 << 10));
+        start(1, 1, often, FileStorage.at(place).withSegmentBytes(16 << 10)).close(); // Deletes leftover files.
+        assertThat(size(place))
+                .as("directory size after four runs of 400 commands each")
+                .isLessThan(10L * (16 << 10));
     }
 
-    /** Files may go while they are counted. */
+    /** Files may be deleted while this method sums their sizes. */
     private static long size(Path directory) {
         File[] files = directory.toFile().listFiles();
         return Stream.of(Objects.requireNonNull(files)).mapToLong(File::length).sum();

@@ -30,8 +30,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * A start that fails touches only what is its own, and can be tried again; the application's code finds what it needs
- * in one.
+ * Checks that a failed start does not disturb other nodes and can be retried, and that application code runs with the
+ * right class loader during startup.
  */
 @Timeout(120)
 class StartTest {
@@ -56,7 +56,7 @@ class StartTest {
         assertThat(node.propose(1L).join()).isEqualTo(sum);
     }
 
-    /** Leaves a journal of which the next start executes all, or all but the last. */
+    /** Writes a journal of which the next start replays all commands, or all but the last. */
     private void serve(int commands) {
         try (PaxosNode<Long, Long> node = node().start()) {
             for (int i = 1; i <= commands; i++) {
@@ -65,10 +65,10 @@ class StartTest {
         }
     }
 
-    // ---- what belongs to another
+    // ---- resources of a running node
 
     @Test
-    void a_second_start_of_whatever_a_running_node_has_leaves_it_alone() {
+    void a_start_that_reuses_a_resource_of_a_running_node_fails_and_does_not_disturb_that_node() {
         Cluster.Counter machine = new Cluster.Counter();
         FileStorage storage = FileStorage.at(place);
         Transport transport = NettyTransport.tcp();
@@ -97,10 +97,10 @@ class StartTest {
         }
     }
 
-    // ---- again
+    // ---- retries
 
     @Test
-    void a_port_that_is_taken_is_told_with_what_to_do_and_a_state_machine_that_was_replayed_is_not_taken_again()
+    void an_occupied_port_fails_the_start_with_advice_and_the_replayed_state_machine_cannot_be_reused()
             throws Exception {
         serve(3);
         Cluster.Counter machine = new Cluster.Counter();
@@ -125,7 +125,7 @@ class StartTest {
     }
 
     @Test
-    void what_a_failed_start_has_not_used_serves_the_next_one() {
+    void the_unused_resources_of_a_failed_start_can_be_reused() {
         Cluster.Counter machine = new Cluster.Counter();
         PaxosNode.Builder<Long, Long> builder = node(machine).storage(FileStorage.at(place));
         try (PaxosNode<Long, Long> first = node().start()) {
@@ -139,7 +139,7 @@ class StartTest {
         }
     }
 
-    /** Its own store says how far it is. */
+    /** A durable counter that reports its last executed slot. */
     private static final class Stored implements DurableStateMachine<Long, Long> {
         private long sum;
         private long slot;
@@ -179,12 +179,12 @@ class StartTest {
 
         @Override
         public void install(long upTo, List<Entry> library, InputStream in) {
-            throw new AssertionError("alone, there is nobody to get a snapshot from");
+            throw new AssertionError("a single node has no peer that could send a snapshot");
         }
     }
 
     @Test
-    void a_state_machine_with_a_store_of_its_own_serves_one_node_after_the_other() {
+    void a_durable_state_machine_can_be_reused_after_its_node_is_closed() {
         Stored machine = new Stored();
         MemoryStorage disk = new MemoryStorage();
         for (int life = 1; life <= 3; life++) {
@@ -198,9 +198,9 @@ class StartTest {
         }
     }
 
-    // ---- the thread that starts
+    // ---- the starting thread
 
-    /** Leaves the interrupt flag set, and notes where it finds classes. */
+    /** Leaves the interrupt flag set, and records the context class loader. */
     private static final class Careless implements StateMachine<Long, Long> {
         private long sum;
         private final List<ClassLoader> loaders = new CopyOnWriteArrayList<>();
@@ -227,7 +227,7 @@ class StartTest {
     }
 
     @Test
-    void an_interrupt_from_before_waits_until_the_node_runs() {
+    void a_pending_interrupt_does_not_abort_the_start_and_is_preserved() {
         Thread.currentThread().interrupt();
         PaxosNode<Long, Long> node = node().start();
         assertThat(Thread.interrupted()).isTrue();
@@ -237,7 +237,7 @@ class StartTest {
     }
 
     @Test
-    void a_replay_finds_the_classes_of_the_application_and_its_interrupts_harm_nothing() throws Exception {
+    void replay_uses_the_class_loader_of_the_application_and_tolerates_interrupts() throws Exception {
         serve(3);
         Careless machine = new Careless();
         Thread caller = Thread.currentThread();

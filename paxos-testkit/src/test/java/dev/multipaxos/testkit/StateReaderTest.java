@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 
 class StateReaderTest {
 
-    /** Replaces the counter behind it after each command, as one that checks snapshots would. */
+    /** Replaces the wrapped counter after each command, like a wrapper that verifies snapshots. */
     private static final class Replacing implements StateMachine<Long, Long>, StateMachineWrapper {
         private Counter counter = new Counter();
 
@@ -57,7 +57,7 @@ class StateReaderTest {
     }
 
     @Test
-    void a_reader_hands_the_state_machine_over_on_the_thread_that_executes_commands() {
+    void a_reader_passes_the_state_machine_to_the_query_on_the_apply_thread() {
         Counter counter = new Counter();
         try (var node = alone(counter)) {
             node.propose(3L).join();
@@ -76,7 +76,7 @@ class StateReaderTest {
     }
 
     @Test
-    void a_class_that_the_state_machine_is_not_is_refused_at_once_and_both_are_named() {
+    void a_reader_for_the_wrong_class_is_rejected_and_the_error_names_both_classes() {
         try (var node = alone(new Replacing())) {
             assertThatThrownBy(() -> node.reader(String.class))
                     .isInstanceOf(IllegalArgumentException.class)
@@ -86,7 +86,7 @@ class StateReaderTest {
     }
 
     @Test
-    void the_state_machine_behind_a_wrapper_is_found_anew_for_each_read() {
+    void the_wrapped_state_machine_is_looked_up_again_for_each_read() {
         try (var node = alone(new Replacing())) {
             StateReader<Counter> reader = node.reader(Counter.class);
             for (long sum = 1; sum <= 3; sum++) {

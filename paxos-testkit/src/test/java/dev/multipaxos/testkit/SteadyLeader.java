@@ -8,8 +8,8 @@ import java.util.function.BiFunction;
 import java.util.stream.Stream;
 
 /**
- * Starts three members of which node 1 leads, and goes on to lead though threads stand still for seconds. For tests
- * that rely on who leads; none of them should wait for an election.
+ * Starts three members with node 1 as the leader, which it remains even if threads stall for seconds. Use it in tests
+ * that depend on a fixed leader and do not wait for an election.
  */
 final class SteadyLeader {
 
@@ -19,7 +19,7 @@ final class SteadyLeader {
 
     private SteadyLeader() {}
 
-    /** {@return the same cluster of three, with all members started} */
+    /** {@return the given three-node cluster, with all members started} */
     static Cluster start(Cluster cluster) {
         start(cluster.timing, (id, timing) -> {
             cluster.timing = timing;
@@ -29,12 +29,12 @@ final class SteadyLeader {
     }
 
     /**
-     * So that the first election does not take long, node 3 wins it with the usual times. It hands over, and is started
-     * again with the times of the others.
+     * Starts three members. To keep the first election short, node 3 wins it with the normal timeouts. It then
+     * transfers leadership and restarts with the long election timeout of the others.
      *
-     * @param usual times with a short election
-     * @param member starts a member with what its disk holds
-     * @return the members, by their ids
+     * @param usual the timing with a short election timeout
+     * @param member starts a member on its existing disk
+     * @return the members, in order of their ids
      */
     static <C, R> List<PaxosNode<C, R>> start(Timing usual, BiFunction<Integer, Timing, PaxosNode<C, R>> member) {
         Timing patient = usual.withElection(ELECTION);

@@ -26,7 +26,10 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The store of a durable state machine is used only beside its own data directory, and existing data has a way in. */
+/**
+ * Checks that the store of a durable state machine opens only with its own data directory, and that existing data can
+ * be imported.
+ */
 @Timeout(180)
 class StoreBindingTest {
 
@@ -42,7 +45,7 @@ class StoreBindingTest {
         nodes.close();
     }
 
-    /** {@return the store of a cluster of one after it has applied the commands} */
+    /** {@return the store of a single-node cluster after it has applied the commands} */
     private StoredSum storeAfter(String directory, int commands) {
         StoredSum store = new StoredSum();
         try (PaxosNode<Long, Long> node = nodes.member(directory, 1, store)) {
@@ -51,7 +54,7 @@ class StoreBindingTest {
             }
         }
         long closedMillis = System.currentTimeMillis();
-        Cluster.await(() -> System.currentTimeMillis() > closedMillis); // the next log has other timestamps
+        Cluster.await(() -> System.currentTimeMillis() > closedMillis); // Gives the next log different timestamps.
         return store.reopened();
     }
 
@@ -71,7 +74,7 @@ class StoreBindingTest {
 
     @ParameterizedTest
     @ValueSource(ints = {2, 20})
-    void a_member_does_not_start_on_the_store_of_a_cluster_that_was_bootstrapped_alike(int commands) {
+    void a_member_does_not_start_on_the_store_of_another_cluster_with_the_same_configuration(int commands) {
         StoredSum foreign = storeAfter("other", commands);
         StoredSum own = storeAfter("own", 10);
 
@@ -126,12 +129,12 @@ class StoreBindingTest {
     }
 
     @Test
-    void unannounced_data_reaches_the_members_that_are_added() {
+    void existing_data_that_the_store_does_not_declare_reaches_the_members_that_are_added() {
         growToThree(0);
     }
 
     @Test
-    void data_with_a_slot_of_its_own_reaches_the_members_that_are_added() {
+    void existing_data_that_the_store_reports_at_a_slot_reaches_the_members_that_are_added() {
         growToThree(1);
     }
 
@@ -183,7 +186,7 @@ class StoreBindingTest {
                 founder, "does not bootstrap a new cluster alone", () -> nodes.member("three", 1, founder, 1, 2, 3));
         try (PaxosNode<Long, Long> corrected = nodes.member("three", 1, existing.reopened())) {
             assertThat(read(corrected))
-                    .as("the refused start has not spoiled the directory")
+                    .as("the rejected start left the directory usable")
                     .isEqualTo(1_000);
         }
         nodes.member("own", 1, own);

@@ -24,7 +24,7 @@ final class StoredSum implements DurableStateMachine<Long, Long> {
 
     StoredSum() {}
 
-    /** Creates a store that holds a sum already, and returns the given value from {@link #open}. */
+    /** Creates a store that already holds a sum, and returns {@code slot} from {@link #open}. */
     StoredSum(long sum, long slot) {
         this.sum = sum;
         this.slot = slot;

@@ -7,7 +7,7 @@ import java.lang.reflect.Proxy;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** A transport in which a test can have something run on the thread of the protocol, in the middle of a turn. */
+/** Wraps a transport so that a test can run code on the event loop, in the middle of a turn. */
 final class Trap {
 
     private final Transport sound;
@@ -18,7 +18,7 @@ final class Trap {
         this.sound = sound;
     }
 
-    /** {@return what the node is given} */
+    /** {@return the transport to pass to the node} */
     Transport transport() {
         return (Transport) Proxy.newProxyInstance(
                 Transport.class.getClassLoader(), new Class<?>[] {Transport.class}, (proxy, method, arguments) -> {
@@ -37,7 +37,10 @@ final class Trap {
                 });
     }
 
-    /** A client sends what is no frame, for which the loop closes its connection. */
+    /**
+     * Runs code on the event loop. A fake client sends an invalid frame, and the code runs when the loop disconnects
+     * it.
+     */
     void spring(Runnable code) {
         trap = code;
         Transport.Receiver node = Objects.requireNonNull(receiver);

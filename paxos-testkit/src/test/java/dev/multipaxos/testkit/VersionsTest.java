@@ -37,11 +37,11 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Members of different versions of the application, or with different limits, in one cluster. */
+/** Tests clusters whose members have different application versions or limits. */
 @Timeout(120)
 class VersionsTest {
 
-    /** Answers the version at which a command is executed; its state is the sum of these. */
+    /** Returns the version at which a command is executed. Its state is the sum of these versions. */
     private static final class Versions implements StateMachine<Bytes, Long> {
         private long sum;
         private boolean touched;
@@ -72,13 +72,13 @@ class VersionsTest {
     private final Map<Integer, MemoryStorage> disks = new TreeMap<>();
     private final Map<Integer, PaxosNode<Bytes, Long>> nodes = new TreeMap<>();
     private final Map<Integer, Integer> told =
-            new ConcurrentHashMap<>(); // by member: the version that every member runs
+            new ConcurrentHashMap<>(); // The cluster version that each member's listener last reported.
     private Membership members = Membership.of("1=local:1", "2=local:2", "3=local:3");
     private Limits limits = Limits.defaults();
     private volatile boolean losesRises;
-    private volatile int raises; // the last member whose rise was lost
-    private int earlier; // who is started with the first version of the library
-    private Versions last = new Versions(); // the state machine of the last start
+    private volatile int raises; // The last member whose level upgrade was dropped.
+    private int earlier; // The member that pretends to run the first library version.
+    private Versions last = new Versions(); // The state machine of the most recent start.
 
     @AfterEach
     void closeAll() {
@@ -105,7 +105,7 @@ class VersionsTest {
         return node;
     }
 
-    /** Loses what would raise the levels, if it is told to, and notes who sent it. */
+    /** Returns a transport that drops level upgrades while {@code losesRises} is set, and records their sender. */
     private Transport watched(int id) {
         Transport transport = network.transport(id);
         return (Transport) Proxy.newProxyInstance(
@@ -129,7 +129,7 @@ class VersionsTest {
         }
     }
 
-    /** A node of this version, which says of itself what one of the first version does. */
+    /** Wraps a receiver so that the node sends the handshake of the first library version. */
     private static Transport.Receiver greetingAsBefore(Transport.Receiver receiver) {
         return (Transport.Receiver) Proxy.newProxyInstance(
                 Transport.class.getClassLoader(), new Class<?>[] {Transport.Receiver.class}, (proxy, method, given) -> {
@@ -178,7 +178,7 @@ class VersionsTest {
     }
 
     @Test
-    void a_rise_that_only_its_leader_has_voted_for_stops_nobody_who_goes_back() {
+    void an_upgrade_that_only_the_leader_has_accepted_does_not_prevent_a_rollback_of_the_others() {
         found(0);
         assertThat(versionAt(1)).isZero();
         losesRises = true;
@@ -188,7 +188,7 @@ class VersionsTest {
         Cluster.await(() -> raises != 0);
         int leader = raises;
         MemoryStorage disk = requireNonNull(disks.get(leader));
-        Cluster.await(() -> !disk.required().equals(Bytes.EMPTY)); // an earlier version of the library does not open it
+        Cluster.await(() -> !disk.required().equals(Bytes.EMPTY)); // Earlier library versions can no longer open it.
 
         nodes.values().forEach(PaxosNode::close);
         losesRises = false;
@@ -201,7 +201,7 @@ class VersionsTest {
     }
 
     @Test
-    void the_version_rises_when_the_last_member_runs_it() {
+    void the_cluster_version_rises_when_the_last_member_is_upgraded() {
         found(0);
         assertThat(versionAt(1)).isZero();
         restart(1, 1);
@@ -222,7 +222,7 @@ class VersionsTest {
     }
 
     @Test
-    void before_every_member_runs_it_one_can_go_back() {
+    void members_can_roll_back_until_all_of_them_are_upgraded() {
         found(1);
         awaitVersion(1);
         restart(1, 2);
@@ -236,7 +236,7 @@ class VersionsTest {
     }
 
     @Test
-    void a_member_that_goes_back_behind_what_every_member_runs_does_not_start_and_says_why() {
+    void a_member_that_is_rolled_back_below_the_cluster_version_fails_to_start_with_the_reason() {
         found(3);
         awaitVersion(3);
         assertThat(versionAt(2)).isEqualTo(3);
@@ -255,7 +255,7 @@ class VersionsTest {
     }
 
     @Test
-    void the_version_is_in_snapshots() {
+    void the_cluster_version_is_stored_in_snapshots() {
         found(1);
         awaitVersion(1);
         assertThat(versionAt(1)).isEqualTo(1);
@@ -271,7 +271,7 @@ class VersionsTest {
     }
 
     @Test
-    void larger_commands_are_taken_when_every_member_has_the_larger_limit() {
+    void larger_commands_are_accepted_when_every_member_has_the_larger_limit() {
         found(0);
         Bytes large = Bytes.wrap(new byte[2 << 20]);
         assertThatThrownBy(() -> requireNonNull(nodes.get(1)).propose(large))
@@ -310,7 +310,7 @@ class VersionsTest {
     }
 
     @Test
-    void the_members_change_when_every_one_of_them_can_read_it() throws Exception {
+    void a_membership_change_waits_until_the_library_of_every_member_supports_it() throws Exception {
         found(0);
         assertThat(versionAt(1)).isZero();
         int leader = requireNonNull(nodes.get(1)).status().leader();
@@ -322,7 +322,8 @@ class VersionsTest {
         Cluster.await(() -> connectedTo(follower) == 2);
 
         MembershipChange change =
-                requireNonNull(nodes.get(leader)).members().remove(follower); // it is needed until that is settled
+                // It is needed until the change is settled.
+                requireNonNull(nodes.get(leader)).members().remove(follower);
         Cluster.await(() -> change.future().isDone()
                 || change.progress().why().contains("a version of the library that does not know changes"));
         assertThat(change.future()).isNotDone();
@@ -342,7 +343,7 @@ class VersionsTest {
     }
 
     @Test
-    void whoever_is_alone_takes_larger_commands_at_once() {
+    void a_single_member_accepts_larger_commands_immediately() {
         members = Membership.of("1=local:1");
         found(0);
         assertThat(versionAt(1)).isZero();

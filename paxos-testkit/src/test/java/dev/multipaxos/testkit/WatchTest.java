@@ -14,11 +14,11 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Whoever watches hears of the newest answer, whatever happens in between. */
+/** Checks that a watcher always receives the latest result, also across failures. */
 @Timeout(120)
 class WatchTest {
 
-    /** Commands and queries are about the number modulo 2; how often each was asked is counted. */
+    /** A counter with the topics "even" and "odd". It counts its queries. */
     private static final class Halves extends Counter {
         private final AtomicInteger asked;
 
@@ -46,7 +46,7 @@ class WatchTest {
     }
 
     @Test
-    void a_member_tells_what_changes_in_its_state_until_the_watch_is_closed() {
+    void a_watch_on_a_member_reports_state_changes_until_it_is_closed() {
         try (Cluster cluster = new Cluster(3).startAll()) {
             PaxosNode<Long, Long> node = cluster.node(2);
             Watch watch = node.reader(Counter.class).watch(counter -> counter.sum, page::add);
@@ -63,7 +63,7 @@ class WatchTest {
     }
 
     @Test
-    void a_watch_that_throws_ends_and_the_node_goes_on() {
+    void a_watch_whose_listener_throws_ends_and_the_node_keeps_running() {
         try (Cluster cluster = new Cluster(1).startAll()) {
             AtomicInteger told = new AtomicInteger();
             Watch unused = cluster.node(1).reader(Counter.class).watch(counter -> counter.sum, sum -> {
@@ -78,7 +78,7 @@ class WatchTest {
     }
 
     @Test
-    void a_client_hears_of_changes_while_members_stop_and_start() throws Exception {
+    void a_client_watch_reports_changes_while_members_restart() throws Exception {
         try (Service<Long, Long> service = new Service<>(Counter::new, id -> Codec.int64(), Codec.int64());
                 PaxosClient<Long, Long> client = service.newClient()) {
             service.client.propose(1L).join();
@@ -99,7 +99,7 @@ class WatchTest {
     }
 
     @Test
-    void a_query_is_asked_again_only_after_commands_that_concern_it() throws Exception {
+    void a_watch_query_runs_again_only_after_commands_on_its_topic() throws Exception {
         AtomicInteger asked = new AtomicInteger();
         try (Service<Long, Long> service = new Service<>(() -> new Halves(asked), id -> Codec.int64(), Codec.int64())) {
             Watch watch = service.client.watch(1L, page::add);
@@ -109,7 +109,7 @@ class WatchTest {
                 service.client.propose(2L).join();
             }
             assertThat(asked.get() - before)
-                    .as("but for the question that comes every five seconds")
+                    .as("only the refresh every five seconds runs the query")
                     .isLessThan(100);
             service.client.propose(1L).join();
             awaitLast(401);

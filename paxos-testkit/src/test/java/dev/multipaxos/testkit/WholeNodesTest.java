@@ -48,7 +48,7 @@ class WholeNodesTest {
     }
 
     @Test
-    void a_node_says_whether_its_storage_could_read_past_the_cache() {
+    void the_status_reports_whether_the_storage_supports_direct_reads() {
         try (Cluster cluster = new Cluster(1)) {
             DurableStorage disk = cluster.disk(1);
             assertThat(cluster.start(1, disk).status().storage().readsPastCache())
@@ -66,7 +66,7 @@ class WholeNodesTest {
     }
 
     @Test
-    void every_node_takes_commands_and_each_is_executed_everywhere_once() {
+    void every_node_accepts_commands_and_each_command_is_executed_once_on_all_nodes() {
         try (Cluster cluster = new Cluster(3).startAll()) {
             List<CompletableFuture<Long>> calls = new ArrayList<>();
             for (int i = 0; i < 300; i++) {
@@ -84,7 +84,7 @@ class WholeNodesTest {
     }
 
     @Test
-    void another_node_leads_when_the_leader_dies_and_the_old_one_comes_back_with_its_log() {
+    void a_new_leader_is_elected_after_a_crash_and_the_old_leader_rejoins_with_its_log() {
         try (Cluster cluster = new Cluster(3).startAll()) {
             int leader = cluster.awaitLeader();
             cluster.node(leader).propose(7L).join();
@@ -102,7 +102,7 @@ class WholeNodesTest {
     }
 
     @Test
-    void all_nodes_crash_and_nothing_acknowledged_is_lost() {
+    void no_acknowledged_command_is_lost_when_all_nodes_crash() {
         try (Cluster cluster = new Cluster(3).startAll()) {
             for (int i = 0; i < 50; i++) {
                 cluster.node(1 + i % 3).propose(1L).join();
@@ -120,7 +120,7 @@ class WholeNodesTest {
     }
 
     @Test
-    void commands_are_executed_exactly_once_though_frames_are_lost() {
+    void commands_are_executed_exactly_once_despite_lost_frames() {
         try (Cluster cluster = new Cluster(3).startAll()) {
             cluster.awaitLeader();
             cluster.network.lose(0.2);
@@ -138,7 +138,7 @@ class WholeNodesTest {
     }
 
     @Test
-    void commands_in_flight_are_executed_once_when_the_leader_is_cut_off() {
+    void commands_in_flight_are_executed_once_when_the_leader_is_partitioned() {
         try (Cluster cluster = new Cluster(3).startAll()) {
             int leader = cluster.awaitLeader();
             int follower = cluster.follower(leader);
@@ -163,7 +163,7 @@ class WholeNodesTest {
     }
 
     @Test
-    void a_read_that_does_not_say_how_fresh_fails_at_its_caller_and_nowhere_else() {
+    void a_read_with_a_null_consistency_fails_only_its_caller() {
         try (Cluster cluster = new Cluster(1).startAll()) {
             PaxosNode<Long, Long> node = cluster.node(1);
             assertThatThrownBy(() -> node.read(nothing(), () -> 1L)).isInstanceOf(NullPointerException.class);
@@ -171,13 +171,13 @@ class WholeNodesTest {
         }
     }
 
-    @SuppressWarnings("NullAway") // what a caller without such a check may do
+    @SuppressWarnings("NullAway") // A caller without null checking can pass null.
     private static Consistency nothing() {
         return null;
     }
 
     @Test
-    void with_leases_every_member_reads_what_was_acknowledged_whoever_leads() {
+    void lease_reads_on_every_member_see_all_acknowledged_writes_across_leader_changes() {
         try (Cluster cluster = new Cluster(3)) {
             cluster.timing = cluster.timing.withLease(cluster.timing.election());
             cluster.startAll();
@@ -197,7 +197,7 @@ class WholeNodesTest {
                 }
             }
             assertThat(cluster.node(cluster.follower(old)).propose(1L).join())
-                    .as("another leads")
+                    .as("another node is the leader")
                     .isEqualTo(61);
             CompletableFuture<Long> read =
                     cluster.node(old).read(Consistency.LEASE, () -> cluster.counter(old).sum, Duration.ofMillis(400));
@@ -210,13 +210,13 @@ class WholeNodesTest {
             for (int id = 1; id <= 3; id++) {
                 cluster.crash(id);
             }
-            cluster.startAll(); // each waits for what it may have granted
+            cluster.startAll(); // Each node waits out any lease that it may have granted.
             assertThat(cluster.node(2).propose(1L).join()).isEqualTo(62);
         }
     }
 
     @Test
-    void an_old_leader_that_is_cut_off_answers_no_linearizable_read() {
+    void a_partitioned_leader_serves_no_linearizable_read() {
         try (Cluster cluster = new Cluster(3).startAll()) {
             int leader = cluster.awaitLeader();
             for (int other = 1; other <= 3; other++) {
@@ -237,7 +237,7 @@ class WholeNodesTest {
     }
 
     @Test
-    void a_call_that_never_left_says_so_and_one_that_did_says_that_it_does_not_know() {
+    void a_timeout_is_a_definite_failure_before_the_command_is_sent_and_an_unknown_outcome_after() {
         try (Cluster cluster = new Cluster(3)) {
             PaxosNode<Long, Long> alone = cluster.start(1);
             CompletableFuture<Long> never = alone.propose(1L, Duration.ofMillis(50));
@@ -251,7 +251,7 @@ class WholeNodesTest {
             cluster.disks.values().forEach(MemoryStorage::hold);
             Duration deadline = Duration.ofMillis(50);
             Throwable unknown;
-            do { // where the loop is not given the processor for so long, a call ends before it has left
+            do { // If the event loop is not scheduled in time, the request times out before it is sent.
                 deadline = deadline.multipliedBy(2);
                 unknown = failure(cluster.node(leader).propose(1L, deadline));
             } while (unknown.getCause() instanceof PaxosException.Unavailable && deadline.compareTo(Cluster.LONG) < 0);
@@ -261,7 +261,7 @@ class WholeNodesTest {
     }
 
     @Test
-    void a_full_node_refuses_at_once_and_takes_calls_again_later() {
+    void an_overloaded_node_rejects_requests_immediately_and_accepts_them_again_later() {
         try (Cluster cluster = new Cluster(1)) {
             cluster.limits = Limits.defaults().withPendingCalls(10);
             PaxosNode<Long, Long> node = cluster.start(1);
@@ -285,7 +285,7 @@ class WholeNodesTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void a_storage_that_fails_stops_the_node_which_says_why(boolean forceOnLoop) throws Exception {
+    void a_storage_failure_stops_the_node_and_is_reported_as_the_cause(boolean forceOnLoop) throws Exception {
         try (Cluster cluster = new Cluster(1)) {
             cluster.forceOnLoop = forceOnLoop;
             CompletableFuture<Throwable> told = new CompletableFuture<>();
@@ -310,9 +310,9 @@ class WholeNodesTest {
         }
     }
 
-    /** As everywhere else, only that no thread stands between the loop and the disk. */
+    /** The event loop calls fsync itself, without a journal thread. */
     @Test
-    void loops_that_force_their_journals_lose_nothing_that_was_acknowledged() {
+    void no_acknowledged_command_is_lost_when_the_event_loop_calls_fsync() {
         try (Cluster cluster = new Cluster(3)) {
             cluster.forceOnLoop = true;
             cluster.startAll();
@@ -335,7 +335,7 @@ class WholeNodesTest {
     }
 
     @Test
-    void an_interrupt_that_is_left_on_the_loop_closes_no_file_under_it(@TempDir Path directory) {
+    void an_interrupt_flag_on_the_event_loop_does_not_close_the_journal_file(@TempDir Path directory) {
         Trap trap = new Trap(new LocalNetwork(1).transport(1));
         try (PaxosNode<Long, Long> node = PaxosNode.builder(new Cluster.Counter(), Codec.int64(), Codec.int64())
                 .member(1, Membership.of("1=local:1"))
@@ -362,7 +362,7 @@ class WholeNodesTest {
     }
 
     @Test
-    void a_follower_that_was_away_for_long_is_served_from_the_journal() {
+    void a_follower_that_was_offline_for_long_catches_up_from_the_journal() {
         try (Cluster cluster = new Cluster(3)) {
             cluster.limits = Limits.defaults().withAlpha(8).withRing(16);
             cluster.startAll();
@@ -381,7 +381,7 @@ class WholeNodesTest {
     }
 
     @Test
-    void a_node_that_lost_its_disk_is_refused_by_those_who_knew_it() {
+    void a_node_that_lost_its_disk_is_rejected_by_its_peers() {
         try (Cluster cluster = new Cluster(3).startAll()) {
             int follower = cluster.follower(cluster.awaitLeader());
             cluster.node(follower).propose(1L).join();

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Two members with a state machine, 1 and 2, and a witness, 3. */
+/** Tests a cluster of two full members (nodes 1 and 2) and a witness (node 3). */
 @Timeout(120)
 class WitnessTest {
 
@@ -54,7 +54,7 @@ class WitnessTest {
         return future.get(60, TimeUnit.SECONDS);
     }
 
-    /** Adds up so much that every member's journal is trimmed. */
+    /** Proposes enough commands for every member to trim its journal. */
     private static void fill(PaxosNode<Long, Long> node) throws Exception {
         for (int i = 0; i < 1_000; i++) {
             get(node.propose(1L));
@@ -62,7 +62,7 @@ class WitnessTest {
     }
 
     @Test
-    void any_one_of_the_three_may_go() throws Exception {
+    void the_cluster_survives_the_loss_of_any_one_member() throws Exception {
         start(1);
         start(2);
         try (PaxosNode<Void, Void> witness = startWitness()) {
@@ -80,7 +80,7 @@ class WitnessTest {
     }
 
     @Test
-    void what_only_the_witness_still_has_comes_back_from_it() throws Exception {
+    void a_member_recovers_data_that_only_the_witness_still_holds() throws Exception {
         start(1);
         start(2);
         try (PaxosNode<Void, Void> witness = startWitness()) {
@@ -93,17 +93,17 @@ class WitnessTest {
             assertThat(kept).isGreaterThan(1);
             for (int i = 0; witness.status().snapshot().slot() == kept; i++) {
                 assertThat(i).isLessThan(100);
-                fill(cluster.node(1)); // another one takes its place, and the log goes
+                fill(cluster.node(1)); // Repeats until a newer snapshot replaces it and the log is trimmed.
             }
             long sum = get(cluster.node(1).propose(1L));
-            cluster.crash(1); // with its disk
+            cluster.crash(1); // Node 1 never returns.
             start(2);
             assertThat(get(cluster.node(2).propose(0L))).isEqualTo(sum);
         }
     }
 
     @Test
-    void a_witness_starts_again_with_what_it_keeps_and_may_become_a_member_with_state() throws Exception {
+    void a_witness_restarts_with_its_snapshot_and_can_become_a_full_member() throws Exception {
         start(1);
         start(2);
         long slot;
@@ -130,8 +130,8 @@ class WitnessTest {
     }
 
     @Test
-    @SuppressWarnings("NullAway") // there is no command but null
-    void it_says_what_it_cannot_do() throws Exception {
+    @SuppressWarnings("NullAway") // The only value of a witness's command type is null.
+    void operations_that_a_witness_does_not_support_fail_with_the_reason() throws Exception {
         start(1);
         start(2);
         try (PaxosNode<Void, Void> witness = startWitness()) {

@@ -125,7 +125,7 @@ class WrongClusterTest {
     }
 
     @Test
-    void a_client_does_not_list_the_initial_members_that_a_joining_node_has_reached_in_the_log() {
+    void a_client_does_not_list_outdated_members_from_a_joining_node_that_is_catching_up() {
         try (PaxosNode<Long, Long> alone = nodes.member("1", 1, new Cluster.Counter())) {
             alone.propose(1L).join();
         }
@@ -175,7 +175,7 @@ class WrongClusterTest {
     }
 
     @Test
-    void an_old_copy_of_a_directory_is_refused_after_many_failed_starts() throws IOException {
+    void a_stale_copy_of_a_directory_is_rejected_even_after_many_failed_starts() throws IOException {
         PaxosNode<Long, Long> first = nodes.member("1", 1, new Cluster.Counter(), 1, 2, 3);
         PaxosNode<Long, Long> second = nodes.member("2", 2, new Cluster.Counter(), 1, 2, 3);
         try (PaxosNode<Long, Long> third = third("3")) {
@@ -203,7 +203,7 @@ class WrongClusterTest {
     }
 
     @Test
-    void a_copy_from_before_the_only_member_added_others_acknowledges_nothing() throws IOException {
+    void a_copy_made_before_a_single_member_added_others_acknowledges_no_command() throws IOException {
         try (PaxosNode<Long, Long> alone = nodes.member("1", 1, new Cluster.Counter())) {
             alone.propose(1L).join();
         }

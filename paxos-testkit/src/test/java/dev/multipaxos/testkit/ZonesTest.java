@@ -17,13 +17,13 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Whole nodes in three zones. */
+/** Tests complete nodes in three zones. */
 @Timeout(120)
 class ZonesTest {
 
     private final Cluster cluster = new Cluster(5);
 
-    /** One zone has a majority of the members. */
+    /** Starts five members, of which a majority are in one zone. */
     private void startAll() {
         cluster.zones = new String[] {"east=1,2,3", "north=4", "west=5"};
         cluster.startAll();
@@ -50,7 +50,7 @@ class ZonesTest {
     }
 
     @Test
-    void the_largest_zone_may_be_gone_and_is_replaced_by_another() throws Exception {
+    void the_cluster_survives_the_loss_of_its_largest_zone_and_replaces_it() throws Exception {
         startAll();
         assertThat(get(cluster.node(1).propose(1L))).isEqualTo(1);
         for (int id = 1; id <= 3; id++) {
@@ -71,7 +71,7 @@ class ZonesTest {
     }
 
     @Test
-    void a_new_member_without_a_zone_is_waited_for_and_named() throws Exception {
+    void adding_a_member_without_a_zone_waits_and_reports_the_reason() throws Exception {
         startAll();
         join(new Member(6, "local:6"));
         MembershipChange change = cluster.node(1).members().add(6);
@@ -83,7 +83,7 @@ class ZonesTest {
     }
 
     @Test
-    void quorums_of_a_change_are_numbers_of_zones() throws Exception {
+    void the_quorums_of_a_membership_change_count_zones() throws Exception {
         startAll();
         join(new Member(6, "local:6", "west"));
         assertThatThrownBy(() ->
@@ -96,7 +96,7 @@ class ZonesTest {
     }
 
     @Test
-    void members_that_run_come_to_be_counted_by_zones_and_back() throws Exception {
+    void a_running_cluster_can_switch_to_zone_quorums_and_back() throws Exception {
         cluster.startAll();
         get(cluster.node(1).propose(1L));
         MembershipChange change = cluster.node(1).members().withZones(true).change(Set.of(), Set.of());
@@ -115,7 +115,8 @@ class ZonesTest {
             cluster.crash(id);
             join(new Member(id, "local:" + id, "zone-" + id));
         }
-        for (int id = 4; id <= 5; id++) { // A leader that has answered one of them has heard of its new zone.
+        // After the leader has served a read for a member, it knows the member's new zone.
+        for (int id = 4; id <= 5; id++) {
             get(cluster.node(id).read(Consistency.LINEARIZABLE, () -> 0L));
         }
         assertThat(get(cluster.node(2)
@@ -143,7 +144,7 @@ class ZonesTest {
     }
 
     @Test
-    void zones_are_founded_and_a_member_that_knows_others_is_told_so() {
+    void a_member_whose_zones_differ_from_the_bootstrap_configuration_fails_to_start() {
         startAll();
         cluster.crash(5);
         Membership other = cluster.membership().withZones("east=1,2", "north=3,4", "west=5");

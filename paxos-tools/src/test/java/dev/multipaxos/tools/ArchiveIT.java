@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Unpacks what people download, and runs it as they do. */
+/** Unpacks the distribution archive and runs it as a user would. */
 @Timeout(120)
 class ArchiveIT {
 
@@ -24,13 +24,13 @@ class ArchiveIT {
 
     private Path unpacked;
 
-    /** Runs a program, with what it prints on both outputs. */
+    /** The exit code of a program, and its merged standard output and standard error. */
     private record Ran(int code, String output) {
         static Ran in(Path directory, Map<String, String> variables, String... command)
                 throws IOException, InterruptedException {
             ProcessBuilder builder =
                     new ProcessBuilder(command).directory(directory.toFile()).redirectErrorStream(true);
-            builder.environment().remove("JAVA_TOOL_OPTIONS"); // Java would say that it has them
+            builder.environment().remove("JAVA_TOOL_OPTIONS"); // The JVM would print a notice about it.
             builder.environment().putAll(variables);
             Process process = builder.start();
             String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
@@ -54,7 +54,7 @@ class ArchiveIT {
     }
 
     @Test
-    void the_command_runs_anywhere_through_a_link_and_asks_a_member() throws IOException, InterruptedException {
+    void the_command_runs_through_a_symbolic_link_and_queries_a_member() throws IOException, InterruptedException {
         Path link = Files.createSymbolicLink(directory.resolve("link"), unpacked.resolve("bin/paxos"));
         try (LiveMembers live = new LiveMembers(directory, 1)) {
             String at = live.addresses.get(0);
@@ -65,7 +65,7 @@ class ArchiveIT {
     }
 
     @Test
-    void what_is_missing_is_named() throws IOException, InterruptedException {
+    void a_missing_or_outdated_jvm_and_a_missing_jar_are_reported() throws IOException, InterruptedException {
         String command = unpacked.resolve("bin/paxos").toString();
         Ran without = Ran.in(directory, Map.of("JAVA_HOME", directory.toString()), command, "--help");
         assertThat(without.code()).isEqualTo(2);

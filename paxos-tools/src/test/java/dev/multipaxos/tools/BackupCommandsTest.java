@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** An operator backs a cluster up, restores it elsewhere, and goes on with what one member has left. */
+/** Tests the commands that back up a cluster, restore it elsewhere, and recover it from one surviving member. */
 @Timeout(120)
 class BackupCommandsTest {
 
@@ -34,7 +34,7 @@ class BackupCommandsTest {
     }
 
     @Test
-    void what_was_backed_up_runs_elsewhere_and_one_survivor_is_enough() throws IOException {
+    void a_new_cluster_starts_from_a_backup_or_from_one_surviving_directory() throws IOException {
         Path file = directory.resolve("on monday.paxos");
         try (LiveMembers live = new LiveMembers(directory, 3)) {
             live.node(1).propose(40L, Duration.ofSeconds(60)).join();
@@ -74,7 +74,7 @@ class BackupCommandsTest {
     }
 
     @Test
-    void recover_prefers_an_intact_directory_to_a_damaged_one_in_any_order() throws IOException {
+    void recover_prefers_an_intact_directory_to_a_corrupt_one_in_any_order() throws IOException {
         long marker = 0x1122334455667788L;
         try (LiveMembers live = new LiveMembers(directory, 3)) {
             live.node(1).propose(marker, Duration.ofSeconds(60)).join();
@@ -102,7 +102,7 @@ class BackupCommandsTest {
     }
 
     @Test
-    void an_encrypted_directory_is_made_and_read_with_its_keys() throws IOException {
+    void restore_creates_an_encrypted_directory_and_recover_reads_it_with_the_keys() throws IOException {
         Path file = directory.resolve("backup");
         Path keys = directory.resolve("storage.keys");
         Files.writeString(keys, "2026 " + "0123456789abcdef".repeat(4) + "\r\n");
@@ -170,7 +170,7 @@ class BackupCommandsTest {
     }
 
     @Test
-    void a_directory_with_a_damaged_log_restores_only_what_is_explicitly_accepted() throws Exception {
+    void a_backup_directory_with_a_corrupt_log_is_restored_only_with_allow_incomplete() throws Exception {
         Path kept = directory.resolve("kept");
         Bookmark last = new Bookmark();
         try (LiveMembers live = new LiveMembers(directory, 1)) {
@@ -246,7 +246,7 @@ class BackupCommandsTest {
     }
 
     @Test
-    void what_is_missing_or_cannot_be_is_named() throws IOException {
+    void missing_files_and_invalid_arguments_are_named_in_the_error() throws IOException {
         Path nothing = directory.resolve("nothing");
         assertThat(restore(nothing, "new", "1", "1=db1:7001").err()).contains(nothing + " is not there");
         Files.writeString(nothing, "not a backup, but a letter");
@@ -259,7 +259,7 @@ class BackupCommandsTest {
     }
 
     @Test
-    void a_time_is_read_as_people_write_it() {
+    void times_are_parsed_in_common_formats() {
         Instant noon = ZonedDateTime.of(2026, 12, 23, 12, 0, 0, 0, ZoneId.systemDefault())
                 .toInstant();
         for (String typed : List.of("2026-12-23 12:00", " 2026-12-23t12:00:00 ", noon.toString())) {

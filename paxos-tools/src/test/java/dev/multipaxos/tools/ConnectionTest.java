@@ -24,7 +24,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What people type, and what they get for it. */
+/** Tests the parsing of connection options and settings files, and their error messages. */
 class ConnectionTest {
 
     private static final Set<String> NAMES = Set.of("at", "key-store");
@@ -37,7 +37,7 @@ class ConnectionTest {
     }
 
     @Test
-    void a_file_is_read_as_people_write_it() throws IOException {
+    void a_settings_file_may_have_a_bom_comments_and_varied_spelling() throws IOException {
         Path file = file(
                 "\uFEFF\r\n# at = nobody\r\n! this neither\r\n  --AT  =  'db1:7001, db2:7001' \r\nKey_Store: C:\\certs\\a.p12\r\n");
         Map<String, Setting> read = SettingsFile.read(file, NAMES);
@@ -57,7 +57,7 @@ class ConnectionTest {
                 "%nat = \"a:1 # open | line 2: the value \"a:1 has no closing quote",
                 "at = a:1%n%nat = b:1 | line 3, at was set before, in",
             })
-    void what_a_file_has_wrong_is_named_with_its_line(String text, String message) throws IOException {
+    void an_error_in_a_settings_file_is_reported_with_its_line(String text, String message) throws IOException {
         Path file = file(String.format(text));
         assertThatThrownBy(() -> SettingsFile.read(file, NAMES)).hasMessageContaining(message);
     }
@@ -86,7 +86,7 @@ class ConnectionTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"at = db1 ; ours", "key-store = a.p12 ; ours\nat = db1:1\npassword-file = settings"})
-    void a_value_that_cannot_be_used_is_named_with_its_line(String text) throws IOException {
+    void an_invalid_value_is_reported_with_its_line(String text) throws IOException {
         Said said = paxos("members", "--config", file(text).toString());
         assertThat(said.code()).isEqualTo(2);
         assertThat(said.err()).contains("settings, line 1");
@@ -106,7 +106,7 @@ class ConnectionTest {
                 "backup",
                 "backup --follow"
             })
-    void a_command_fails_at_once_when_every_connection_is_refused(String command) throws IOException {
+    void a_command_fails_immediately_when_every_connection_is_refused(String command) throws IOException {
         List<String> dead = LiveMembers.freeAddresses(2);
         List<String> words = new ArrayList<>(List.of(command.split(" ", -1)));
         words.addAll(List.of("--at", String.join(",", dead), "--timeout", "1h"));
@@ -119,7 +119,7 @@ class ConnectionTest {
     }
 
     @Test
-    void a_file_that_is_no_text_is_said_to_be_none() throws IOException {
+    void a_settings_file_that_is_missing_or_not_utf8_is_reported() throws IOException {
         Path file = Files.write(directory.resolve("latin"), "# für uns".getBytes(ISO_8859_1));
         assertThatThrownBy(() -> SettingsFile.read(file, NAMES)).hasMessageContaining("is no text in UTF-8");
         Said said = paxos("members", "--config", directory.resolve("nowhere").toString());
@@ -128,7 +128,7 @@ class ConnectionTest {
     }
 
     @Test
-    void files_are_found_where_the_settings_are_and_at_home() {
+    void paths_are_resolved_against_the_settings_file_or_the_home_directory() {
         assertThat(new Setting("tls/a.pem", "", directory).path()).isEqualTo(directory.resolve("tls/a.pem"));
         assertThat(new Setting("~/a.pem", "", directory).path())
                 .isEqualTo(Path.of(System.getProperty("user.home"), "a.pem"));
@@ -137,20 +137,20 @@ class ConnectionTest {
 
     @ParameterizedTest
     @CsvSource({"10, 10000", "10s, 10000", "' 1.5 S ', 1500", "250ms, 250", "2 min, 120000", "24h, 86400000"})
-    void a_time_has_a_unit_or_is_in_seconds(String text, long millis) {
+    void a_duration_has_a_unit_or_is_in_seconds(String text, long millis) {
         assertThat(Setting.ofOption("--timeout", text).duration()).isEqualTo(Duration.ofMillis(millis));
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"", "0", "-1", "ten", "10x", "25h", "1e9", "0.0001"})
-    void what_is_no_time_is_refused_with_examples(String text) {
+    void an_invalid_duration_is_rejected_with_examples(String text) {
         assertThatThrownBy(() -> Setting.ofOption("--timeout", text).duration())
                 .hasMessageStartingWith("--timeout: '" + text + "' is no time")
                 .hasMessageContaining("500ms");
     }
 
     @Test
-    void what_is_missing_for_a_connection_is_named() {
+    void a_missing_connection_setting_is_named_in_the_error() {
         assertThat(paxos("members").err()).contains("--at HOST:PORT");
         assertThat(paxos("members", "--at", "db1").err()).contains("'db1' has no port");
         assertThat(paxos("members", "--at", "db1:7001", "--key", "a.key").err())
@@ -165,7 +165,7 @@ class ConnectionTest {
     }
 
     @Test
-    void a_command_that_is_not_there_is_answered_with_one_that_is() {
+    void an_unknown_command_or_option_gets_a_suggestion() {
         Said said = paxos("membres", "--at", "db1:7001");
         assertThat(said.code()).isEqualTo(2);
         assertThat(said.err()).contains("'membres'", "do you mean members? 'paxos --help' tells all");

@@ -15,14 +15,14 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Looks into a directory that is encrypted, with its key and without. */
+/** Inspects an encrypted data directory with and without its key. */
 class EncryptedDirectoryTest {
 
     @TempDir
     private Path temporary;
 
     @Test
-    void without_the_key_all_is_checked_and_with_it_all_is_told() throws IOException {
+    void an_encrypted_directory_is_verified_without_the_key_and_its_values_are_dumped_with_it() throws IOException {
         Path keys = Files.writeString(temporary.resolve("keys"), "2026 " + "ab".repeat(32) + "\n");
         Path directory = temporary.resolve("storage");
         try (FileStorage storage =

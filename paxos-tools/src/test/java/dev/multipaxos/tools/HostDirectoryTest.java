@@ -21,7 +21,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Looks into the directory of a host. */
+/** Inspects the data directory of a host. */
 class HostDirectoryTest {
 
     @TempDir
@@ -50,7 +50,7 @@ class HostDirectoryTest {
     }
 
     @Test
-    void its_records_have_names_and_are_no_damage() {
+    void host_records_are_shown_by_name_and_not_reported_as_corrupt() {
         String place = directory.toString();
 
         assertThat(paxos("verify", place).out()).startsWith("whole: ");
@@ -61,7 +61,7 @@ class HostDirectoryTest {
     }
 
     @Test
-    void it_is_not_recovered_as_if_all_groups_were_one() {
+    void recover_rejects_the_directory_of_a_host() {
         Said said = paxos("recover", directory.toString());
 
         assertThat(said.code()).isEqualTo(CommandFailed.USAGE);

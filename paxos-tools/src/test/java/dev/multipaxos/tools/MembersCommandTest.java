@@ -17,7 +17,7 @@ import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Asks three members, which run, who they are, and changes that. */
+/** Lists and changes the members of a running three-node cluster. */
 @Timeout(120)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class MembersCommandTest {
@@ -32,7 +32,7 @@ class MembersCommandTest {
     @BeforeAll
     static void start() throws IOException {
         live = new LiveMembers(directory, 3);
-        live.node(1).propose(1L, Duration.ofSeconds(60)).join(); // a leader is there
+        live.node(1).propose(1L, Duration.ofSeconds(60)).join(); // Waits for a leader.
     }
 
     @AfterAll
@@ -52,7 +52,7 @@ class MembersCommandTest {
     }
 
     @Test
-    void any_member_tells_who_they_are_and_where() {
+    void any_member_lists_the_ids_and_addresses_of_all_members() {
         Said said = members();
         assertThat(said.code()).as(said.err()).isZero();
         for (int id = 1; id <= 3; id++) {
@@ -64,7 +64,7 @@ class MembersCommandTest {
     }
 
     @Test
-    void a_list_of_members_can_be_pasted_and_one_that_is_dead_does_no_harm() throws IOException {
+    void the_at_option_accepts_a_pasted_member_list_with_a_dead_member() throws IOException {
         String dead = LiveMembers.freeAddresses(1).get(0);
         Said said = paxos("members", "--at", " 9=" + dead + " , 2=" + live.addresses.get(1) + " ", "--timeout", LONG);
         assertThat(said.code()).as(said.err()).isZero();
@@ -72,7 +72,7 @@ class MembersCommandTest {
     }
 
     @Test
-    void a_file_names_the_members() throws IOException {
+    void the_addresses_can_come_from_a_settings_file() throws IOException {
         Path file = directory.resolve("my settings.txt");
         Files.writeString(file, "\uFEFF# ours\r\n At = " + live.addresses.get(2) + " \r\ntimeout: 1m\r\n");
         Said said = paxos("members", "--config", file.toString());
@@ -81,7 +81,7 @@ class MembersCommandTest {
     }
 
     @Test
-    void who_does_not_answer_is_named_with_the_reason() throws IOException {
+    void unreachable_members_are_listed_with_the_reason() throws IOException {
         List<String> dead = LiveMembers.freeAddresses(2);
         Said said = paxos("members", "--at", String.join(",", dead), "--timeout", "300ms");
         assertThat(said.code()).isEqualTo(3);
@@ -92,7 +92,7 @@ class MembersCommandTest {
     }
 
     @Test
-    void a_change_that_cannot_be_is_refused_with_the_reason() {
+    void an_impossible_change_is_rejected_with_the_reason() {
         Said said = members("remove", "9");
         assertThat(said.code()).isEqualTo(1);
         assertThat(said.err()).contains("node 9 is no member");
@@ -100,7 +100,7 @@ class MembersCommandTest {
         assertThat(members("add", "4", "--quorums", "3").code()).isEqualTo(2);
     }
 
-    /** The last: others count on the first three. */
+    /** Runs last, because the other tests need the original three members. */
     @Test
     @Order(Integer.MAX_VALUE)
     void a_member_is_replaced() throws IOException {
@@ -109,7 +109,7 @@ class MembersCommandTest {
         assertThat(said.code()).as(said.err()).isZero();
         assertThat(said.out().strip()).isEqualTo("{\"change\":77,\"members\":[1,2,4]}");
         assertThat(members("replace", "3", "4", "--again", "77").out())
-                .as("it was done already")
+                .as("a retry of the completed change succeeds")
                 .contains("the members are 1, 2, 4");
     }
 }

@@ -79,7 +79,7 @@ class PaxosLogTest {
                 RecordCodec.body(record));
     }
 
-    /** A small directory; the same bytes each time. */
+    /** Writes a small data directory with deterministic content. */
     @BeforeEach
     void write() throws IOException {
         directory = temporary.resolve("storage");
@@ -130,7 +130,7 @@ class PaxosLogTest {
         }
     }
 
-    /** {@code -Dgolden.write=DIRECTORY} writes what it should have been. */
+    /** Compares the output with a golden file. {@code -Dgolden.write=DIRECTORY} writes the golden files instead. */
     private void isGolden(String name, Said said) throws IOException {
         String text = said.out().replace(directory.toString(), "DIRECTORY");
         String written = System.getProperty("golden.write");
@@ -143,21 +143,21 @@ class PaxosLogTest {
     }
 
     @Test
-    void what_it_prints_for_people_is_as_it_was() throws IOException {
+    void the_text_output_matches_the_golden_files() throws IOException {
         isGolden("inspect.txt", on("inspect"));
         isGolden("verify.txt", on("verify"));
         isGolden("dump.txt", on("dump"));
     }
 
     @Test
-    void what_it_prints_for_programs_is_as_it_was() throws IOException {
+    void the_json_output_matches_the_golden_files() throws IOException {
         isGolden("inspect.json", on("inspect", "--json"));
         isGolden("verify.json", on("verify", "--json"));
         isGolden("dump.json", on("dump", "--json"));
     }
 
     @Test
-    void a_dump_is_narrowed_to_slots_and_groups_and_shows_values_when_asked() {
+    void a_dump_is_filtered_by_slot_and_group_and_shows_values_on_request() {
         assertThat(on("dump", "--from", "2", "--to", "2", "--values").out())
                 .containsOnlyOnce("\n")
                 .endsWith("group 1 slot 2 Accepted ballot 5.2, 5 bytes 76616c7565\n");
@@ -168,7 +168,7 @@ class PaxosLogTest {
     }
 
     @Test
-    void nothing_is_written_or_touched() throws IOException {
+    void no_command_modifies_the_directory() throws IOException {
         Map<Path, List<Object>> before = state();
         for (String command : List.of("inspect", "verify", "dump")) {
             on(command);
@@ -178,7 +178,7 @@ class PaxosLogTest {
     }
 
     @Test
-    void a_directory_without_a_lock_gets_none() throws IOException {
+    void no_lock_file_is_created_in_a_directory_without_one() throws IOException {
         Files.delete(directory.resolve("LOCK"));
         Map<Path, List<Object>> before = state();
         assertThat(on("verify").code()).isZero();
@@ -201,7 +201,7 @@ class PaxosLogTest {
     }
 
     @Test
-    void a_flipped_bit_in_a_record_is_named_and_what_follows_is_still_read() throws IOException {
+    void a_flipped_bit_in_a_record_is_reported_and_later_records_are_still_read() throws IOException {
         Path first = segments().get(0);
         String line = on("dump", "--from", "2", "--to", "2").out();
         int offset = Integer.parseInt(line.substring(line.indexOf(':') + 1, line.indexOf(' ')));
@@ -222,7 +222,7 @@ class PaxosLogTest {
     }
 
     @Test
-    void in_a_segment_that_was_another_one_before_old_records_are_no_damage_and_no_tail() throws IOException {
+    void old_records_in_a_recycled_segment_are_neither_corruption_nor_a_torn_tail() throws IOException {
         Path last = useAgain();
         assertThat(Files.readAllBytes(last)[76]).isEqualTo((byte) 1);
         Said said = on("verify");
@@ -240,7 +240,7 @@ class PaxosLogTest {
         assertThat(on("verify").out()).contains("the file is missing").doesNotContain(next.getFileName() + ": offset");
     }
 
-    /** {@return the last of the segments, after a trim and more records} */
+    /** Trims the journal and appends records until a segment is recycled. {@return the last segment} */
     private Path useAgain() throws IOException {
         try (FileStorage storage = storage()) {
             storage.open(2, FoundingRecordCodec.encode(FOUNDING));
@@ -260,7 +260,7 @@ class PaxosLogTest {
     }
 
     @Test
-    void a_flipped_bit_in_a_snapshot_is_named() throws IOException {
+    void a_flipped_bit_in_a_snapshot_is_reported() throws IOException {
         Path snapshot = files().stream()
                 .filter(file -> file.toString().endsWith(".snap"))
                 .findFirst()
@@ -272,7 +272,7 @@ class PaxosLogTest {
     }
 
     @Test
-    void each_byte_of_every_file_that_counts_is_checked() throws IOException {
+    void a_flipped_bit_in_the_header_of_any_live_file_is_reported() throws IOException {
         SplittableRandom random = new SplittableRandom(7);
         List<Path> segments = segments();
         for (Path file : files()) {
@@ -284,7 +284,8 @@ class PaxosLogTest {
             }
             byte[] whole = Files.readAllBytes(file);
             for (int i = 0; i < 40; i++) {
-                int used = name.startsWith("journal") ? 84 : 60; // of the header; of either small file
+                // The size of a segment header, or of the other small files.
+                int used = name.startsWith("journal") ? 84 : 60;
                 int at = random.nextInt(used);
                 flip(file, at);
                 Said said = on("verify");
@@ -297,7 +298,7 @@ class PaxosLogTest {
     }
 
     @Test
-    void what_is_missing_is_named() throws IOException {
+    void a_missing_file_is_reported() throws IOException {
         for (Path file : Stream.concat(
                         segments().stream(), Stream.of(directory.resolve("MANIFEST"), directory.resolve("IDENTITY")))
                 .toList()) {
@@ -311,7 +312,7 @@ class PaxosLogTest {
     }
 
     @Test
-    void a_write_that_was_not_finished_is_no_damage() throws IOException {
+    void a_torn_tail_is_not_reported_as_corruption() throws IOException {
         Path last = segments().get(1);
         String line = on("inspect")
                 .out()
@@ -332,7 +333,7 @@ class PaxosLogTest {
     }
 
     @Test
-    void a_directory_in_use_is_refused_unless_told_otherwise() throws IOException {
+    void a_directory_in_use_is_rejected_without_the_in_use_option() throws IOException {
         try (var lock = Objects.requireNonNull(new FileSystemDisk(directory).lock("LOCK"))) {
             assertThat(lock).isNotNull();
             Said said = on("verify");
@@ -344,7 +345,7 @@ class PaxosLogTest {
     }
 
     @Test
-    void what_cannot_be_meant_is_refused() {
+    void invalid_arguments_are_rejected() {
         assertThat(say("verify", temporary.toString()).code()).isEqualTo(2);
         assertThat(say("verify", temporary.toString()).err()).contains("is not the directory of a storage");
         assertThat(say("verify", temporary.resolve("nowhere").toString()).err()).contains("is not a directory");

@@ -7,7 +7,7 @@ import dev.multipaxos.Membership;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** The zones and quorums that a restored cluster gets. */
+/** Tests the zones and quorums of a restored cluster. */
 class QuorumLayoutTest {
     private static final Membership OLD =
             of(1, 2, 3).withZones("a=1", "b=2", "c=3").withQuorums(3, 1);

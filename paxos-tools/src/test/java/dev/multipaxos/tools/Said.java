@@ -4,11 +4,11 @@ import java.io.PrintWriter;
 import java.io.StringWriter;
 
 /**
- * What a command has printed.
+ * The result of a command.
  *
- * @param code its exit code
- * @param out its results
- * @param err its complaints, and how far it was
+ * @param code the exit code
+ * @param out the standard output, which has the results
+ * @param err the standard error, which has errors and progress messages
  */
 record Said(int code, String out, String err) {
 

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Looks after three members that run: how they are, who leads, what they have on their disks. */
+/** Runs the status, safe-to-stop, transfer and snapshot commands against three running members. */
 @Timeout(120)
 class StatusCommandTest {
 
@@ -25,7 +25,7 @@ class StatusCommandTest {
     @BeforeEach
     void start() throws IOException {
         live = new LiveMembers(directory, 3);
-        live.node(1).propose(1L, Duration.ofSeconds(60)).join(); // a leader is there
+        live.node(1).propose(1L, Duration.ofSeconds(60)).join(); // Waits for a leader.
     }
 
     @AfterEach
@@ -48,7 +48,7 @@ class StatusCommandTest {
     @Test
     void one_of_three_members_is_safe_to_stop_and_a_second_is_not() {
         Said said = ask("safe-to-stop");
-        while (said.code() == 1) { // until all members have caught up
+        while (said.code() == 1) { // Retries until all members have caught up.
             said = ask("safe-to-stop");
         }
         assertThat(said.out()).startsWith("safe to stop one more of the members [1, 2, 3]");
@@ -72,11 +72,11 @@ class StatusCommandTest {
     }
 
     @Test
-    void a_member_is_looked_after() {
+    void transfer_snapshot_and_status_work_against_running_members() {
         int leader = leader();
         int other = leader % 3 + 1;
         Said said = ask("transfer", String.valueOf(other));
-        while (said.code() == 1) { // a machine that has much to do may be too late for a leader
+        while (said.code() == 1) { // A transfer may time out on a busy machine.
             said = ask("transfer", String.valueOf(other));
         }
         assertThat(said).isEqualTo(new Said(0, "member " + other + " leads" + System.lineSeparator(), ""));

@@ -18,7 +18,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
-/** What is made of the answers of members. */
+/** Tests how the responses of the members are combined into a cluster status. */
 class SurveyTest {
 
     private static NodeStatusBuilder follower(int node, Integer... connected) {
@@ -44,10 +44,10 @@ class SurveyTest {
     }
 
     @Test
-    void a_cluster_is_whole_when_each_member_is_ready_and_reaches_all_others() {
+    void a_cluster_is_healthy_when_each_member_is_ready_and_reaches_all_others() {
         assertThat(of(follower(1, 2), follower(2, 1)).isWhole()).isTrue();
         assertThat(of(follower(1, 2), follower(2)).isWhole())
-                .as("2 does not reach 1")
+                .as("node 2 does not reach node 1")
                 .isFalse();
         assertThat(of(follower(1, 2), follower(2, 1).rebuilding(true)).isWhole())
                 .isFalse();
@@ -58,7 +58,7 @@ class SurveyTest {
     }
 
     @Test
-    void programs_find_the_names_that_they_know() throws IOException {
+    void the_json_status_keeps_its_field_names() throws IOException {
         Survey survey =
                 of(new Answer("db1:7001", follower(1, 2).build(), ""), new Answer("db2:7001", null, "it \"sleeps\""));
         StringWriter out = new StringWriter();

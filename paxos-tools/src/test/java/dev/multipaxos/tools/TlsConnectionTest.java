@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Asks a member that speaks TLS. */
+/** Connects to a member over TLS. */
 @Timeout(120)
 class TlsConnectionTest {
 
@@ -44,7 +44,8 @@ class TlsConnectionTest {
     }
 
     @Test
-    void certificates_are_named_by_a_file_beside_them_or_by_options() throws IOException, InterruptedException {
+    void a_command_uses_the_certificates_from_a_settings_file_and_fails_without_them()
+            throws IOException, InterruptedException {
         assumeTrue(openssl("version").startsWith("OpenSSL 3"), "OpenSSL 3 is needed to make certificates");
         openssl("req -x509 -days 365 -subj /CN=authority -keyout ca.key -out ca.pem" + KEY);
         sign("node", "node/1");
