@@ -120,7 +120,7 @@ class EndsOfNodesTest {
         @Override
         public void connect(int node, String address) {
             if (!dials) {
-                throw new IllegalArgumentException("cannot dial " + address);
+                throw new IllegalArgumentException("cannot connect to " + address);
             }
             super.connect(node, address);
         }
@@ -153,7 +153,7 @@ class EndsOfNodesTest {
         MemoryStorage disk = new MemoryStorage();
         assertThatThrownBy(() -> start(new Faulty(false), disk))
                 .isInstanceOf(PaxosException.StartFailed.class)
-                .hasMessageContaining("cannot dial local:2");
+                .hasMessageContaining("cannot connect to local:2");
         assertThatNothingOfNodeOneRuns();
         start(new LocalNetwork(1).transport(1), disk).close();
     }

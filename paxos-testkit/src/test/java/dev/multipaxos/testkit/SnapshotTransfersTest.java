@@ -284,6 +284,6 @@ class SnapshotTransfersTest {
         await(() -> sums[3].sum == sum);
         await(() -> !received.isEmpty()); // The listener runs on its own thread.
         assertThat(received).hasSize(1);
-        assertThat(one.status().leader()).as("nobody was missed").isEqualTo(leader);
+        assertThat(one.status().leader()).as("the leader has not changed").isEqualTo(leader);
     }
 }
