@@ -48,7 +48,7 @@ final class BackupInput implements Closeable {
         if (magic.length < Long.BYTES) {
             throw cut();
         } else if (ByteBuffer.wrap(magic).getLong() != MAGIC) {
-            throw new IOException(file + " is no backup, or its first bytes are damaged");
+            throw new IOException(file + " is not a backup, or its first bytes are damaged");
         }
         encodedHeader = frame();
         try {
@@ -107,7 +107,7 @@ final class BackupInput implements Closeable {
     }
 
     static String needsKey(Path file, BackupHeader header) {
-        return file + " is encrypted with key '" + header.keyId() + "': name the file that has it with --keys";
+        return file + " is encrypted with key '" + header.keyId() + "': specify the key file with --keys";
     }
 
     boolean isReadable() {
@@ -219,7 +219,7 @@ final class BackupInput implements Closeable {
     }
 
     private EOFException cut() {
-        return new EOFException(file + " ends before its end: it is damaged, or was not written or copied completely");
+        return new EOFException(file + " is truncated: it is damaged, or was not written or copied completely");
     }
 
     /** {@return the remaining content as one stream, which does not need to be closed} */

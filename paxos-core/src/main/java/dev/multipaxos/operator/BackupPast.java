@@ -142,7 +142,7 @@ final class BackupPast implements Past {
     /** {@return the reason why a file must not be combined with a backup, or an empty string if they match} */
     static String mismatch(Path file, BackupHeader header, BackupHeader backup) {
         if (header.isOfOtherCluster(backup)) {
-            return file + " is of another cluster than the backup of slot " + backup.slot();
+            return file + " belongs to a different cluster than the backup of slot " + backup.slot();
         } else if (header.slot() > backup.slot() && isDowngrade(header, backup)) {
             return file + " is not encrypted, although the backup before it is";
         }

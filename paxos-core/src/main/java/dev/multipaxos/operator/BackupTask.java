@@ -117,8 +117,8 @@ final class BackupTask {
         throw new PaxosException.Unavailable("no backup was taken: no quorum confirmed within "
                 + Waits.text(probe.requests().timeout()) + " that a member has all acknowledged commands:"
                 + barriers.stream().map(BackupTask::line).collect(Collectors.joining()) + failedCopies()
-                + "\nBring a quorum back. If that is impossible, allow a stale backup (--allow-stale), which may lack"
-                + " acknowledged commands");
+                + "\nRestore the quorum. If that is impossible, allow a stale backup (--allow-stale), which"
+                + " may lack acknowledged commands");
     }
 
     private static String line(Barrier barrier) {
@@ -173,7 +173,7 @@ final class BackupTask {
             }
         }
         return candidates.stream()
-                .map(member -> outcomes.getOrDefault(member.id(), unconfirmed(member, "no confirmation came in time")))
+                .map(member -> outcomes.getOrDefault(member.id(), unconfirmed(member, "the confirmation timed out")))
                 .toList();
     }
 

@@ -31,8 +31,8 @@ final class BackupVerifier {
             checkFile(place, true);
         }
         if (keys == null && files.stream().anyMatch(file -> !file.keyId().isEmpty())) {
-            notes.add("encrypted files had only their checksums checked: supply the keys (--keys) to see that they can"
-                    + " be decrypted");
+            notes.add("only the checksums of encrypted files were verified: supply the keys (--keys) to"
+                    + " verify that they can be decrypted");
         }
         if (exposed > 0) {
             notes.add("unencrypted files that users other than their owner may read: " + exposed);
@@ -67,7 +67,7 @@ final class BackupVerifier {
         }
         String problem = check.problem();
         if (check.isCut()) {
-            String cut = file + " ends inside a part: it is being written, or was cut";
+            String cut = file + " ends inside a part: it is being written, or was truncated";
             if (isAlone) {
                 problem = cut;
             } else {
@@ -102,7 +102,8 @@ final class BackupVerifier {
         if (!unproven.isEmpty() && !problems.contains(unproven)) {
             problems.add(unproven);
         } else if (progress == null) {
-            notes.add(directory.progress() + " is missing, so a cut at the very end of the log cannot be detected");
+            notes.add(directory.progress()
+                    + " is missing, so a truncation at the very end of the log cannot be detected");
         }
         long expected = progress == null ? 0 : progress.lastSlot();
         for (Path log : directory.logs()) {

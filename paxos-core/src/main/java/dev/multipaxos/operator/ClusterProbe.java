@@ -165,7 +165,7 @@ final class ClusterProbe {
             }
             if (descriptions.isEmpty()) {
                 if (!foreign.isEmpty()) {
-                    throw new OtherCluster(foreign + " is of another cluster than " + expected);
+                    throw new OtherCluster(foreign + " belongs to a different cluster than " + expected);
                 }
                 throw new PaxosException.Unavailable("no member has answered within " + Waits.text(requests.timeout())
                         + ":"
@@ -310,11 +310,11 @@ final class ClusterProbe {
         private String failure(String address) {
             Response response = responses.get(address);
             if (response == null) {
-                return address.isEmpty() ? "its address is not known" : "no answer came in time";
+                return address.isEmpty() ? "its address is not known" : "the request timed out";
             }
             return response.description() == null
                     ? response.failure()
-                    : "node " + Objects.requireNonNull(response.description()).node() + " answers at this address";
+                    : "node " + Objects.requireNonNull(response.description()).node() + " responds at this address";
         }
     }
 }

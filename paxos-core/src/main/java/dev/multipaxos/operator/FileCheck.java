@@ -34,7 +34,8 @@ record FileCheck(Path file, @Nullable BackupHeader header, long lastSlot, String
             header = in.header();
             if (header.isLog()) {
                 throw new IOException(
-                        file + " holds a part of the log only: name the directory with the backup before it");
+                        file + " contains only a part of the log: specify the directory that also contains the"
+                                + " preceding backup");
             }
             in.unlock(keys);
             if (in.isReadable() && SnapshotCodec.readHeader(in.content()).slot() != header.slot()) {

@@ -178,8 +178,7 @@ record MemberRequests(Transport transport, int group, long cluster, Duration tim
         return future.orTimeout(timeout.toNanos(), TimeUnit.NANOSECONDS)
                 .exceptionallyCompose(failure -> CompletableFuture.failedFuture(
                         failure instanceof TimeoutException
-                                ? new PaxosException.Unavailable(
-                                        member + ": no answer came within " + Waits.text(timeout))
+                                ? new PaxosException.Unavailable(member + ": no response within " + Waits.text(timeout))
                                 : failure));
     }
 

@@ -132,6 +132,6 @@ final class SnapshotCopy {
 
     private BrokenOff brokenOff(Operated id, long offset, String why) {
         return new BrokenOff(
-                member + ": the copy broke off after " + offset + " of " + id.bytes() + " bytes: " + why, null);
+                member + ": the copy was interrupted after " + offset + " of " + id.bytes() + " bytes: " + why, null);
     }
 }

@@ -130,8 +130,8 @@ public record BackupHeader(
             throw Head.invalid("header of a backup", e);
         }
         if (proto.getFormat() < 1 || proto.getFormat() > FORMAT) {
-            throw Head.bad("the backup has format " + proto.getFormat() + ", this version reads up to " + FORMAT
-                    + "; a newer one may have written it");
+            throw Head.bad("the backup has format " + proto.getFormat() + ", but this version reads formats up to "
+                    + FORMAT + "; a newer version may have written it");
         }
         if (proto.getFormat() != PLAIN_FORMAT && proto.getKeyId().isEmpty()) {
             throw Head.bad("the backup is encrypted, but names no key");
@@ -139,7 +139,7 @@ public record BackupHeader(
         return new BackupHeader(
                 proto.getLog(),
                 FoundingRecordCodec.decode(Bytes.wrap(proto.getFoundingRecord().toByteArray())),
-                Head.node("whose copy it is", proto.getNode()),
+                Head.node("the source of the backup", proto.getNode()),
                 Head.slot(proto.getSlot()),
                 proto.getLogTimeMillis(),
                 proto.getWrittenMillis(),

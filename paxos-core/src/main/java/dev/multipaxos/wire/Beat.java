@@ -128,7 +128,7 @@ public record Beat(Sender sender, Heard heard, Claims claims) {
         }
         List<Claim> claims = new ArrayList<>();
         for (int at = 0; at < proto.getClaimsCount(); at += NUMBERS_OF_A_CLAIM) {
-            long round = Head.notNegative("the round of a claim", proto.getClaims(at + 1));
+            long round = Head.notNegative("the round of a leader announcement", proto.getClaims(at + 1));
             claims.add(new Claim(
                     Head.group(small(proto.getClaims(at))),
                     round == 0

@@ -26,8 +26,8 @@ final class Body {
         int head = in.readRawVarint32();
         int start = in.getTotalBytesRead();
         if (head < 0 || head > whole.length() - start) {
-            throw Head.bad(
-                    "a head of " + head + " bytes in " + (whole.length() - start) + "; it was cut, or is no head");
+            throw Head.bad("a header of " + head + " bytes in " + (whole.length() - start)
+                    + " bytes; the data is truncated or has no header");
         }
         in.pushLimit(head);
         return new Body(whole.slice(start + head, whole.length() - start - head));
@@ -39,7 +39,7 @@ final class Body {
      */
     Bytes take(int length) throws WireException {
         if (length < 0 || length > bytes.length() - at) {
-            throw Head.bad("the head speaks of " + length + " more bytes, the body has " + (bytes.length() - at));
+            throw Head.bad("the header declares " + length + " more bytes, but the body has " + (bytes.length() - at));
         }
         Bytes part = bytes.slice(at, length);
         at += length;
@@ -52,7 +52,7 @@ final class Body {
      */
     void end() throws WireException {
         if (at != bytes.length()) {
-            throw Head.bad("the body has " + (bytes.length() - at) + " bytes that no head speaks of");
+            throw Head.bad("the body has " + (bytes.length() - at) + " bytes that no header declares");
         }
     }
 }

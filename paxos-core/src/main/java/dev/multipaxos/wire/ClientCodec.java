@@ -224,8 +224,8 @@ public final class ClientCodec {
                         query.getId(),
                         new ReadTerms(
                                 guarantee(query),
-                                Head.notNegative("the slot that a query must see", query.getAfterSlot()),
-                                Head.notNegative("the age of a state", query.getAgeNanos())),
+                                Head.notNegative("the minimum slot of a query", query.getAfterSlot()),
+                                Head.notNegative("the maximum staleness", query.getAgeNanos())),
                         query.getKnown(),
                         body.take(query.getBodyBytes()));
             }
@@ -238,7 +238,7 @@ public final class ClientCodec {
                         result.getId(),
                         fromNumber(result.getStatusValue()),
                         body.take(result.getBodyBytes()),
-                        Head.notNegative("the slot of an answer", result.getSlot()));
+                        Head.notNegative("the slot of a response", result.getSlot()));
             }
             case ClientHead.NOT_LEADER_FIELD_NUMBER -> {
                 return notLeader(in);
@@ -310,7 +310,7 @@ public final class ClientCodec {
             if (tag == (ClientProto.Results.RESULTS_FIELD_NUMBER << 3 | DELIMITED)) {
                 results.add(result(in, body));
             } else if (tag == (ClientProto.Results.SLOT_FIELD_NUMBER << 3 | VARINT)) {
-                slot = Head.notNegative("the slot of an answer", in.readInt64());
+                slot = Head.notNegative("the slot of a response", in.readInt64());
             } else {
                 Head.skip(in, tag);
             }

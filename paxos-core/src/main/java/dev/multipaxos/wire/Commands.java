@@ -101,7 +101,7 @@ public final class Commands {
         for (int at = commands.offset(); at < end; count++) {
             int room = end - at - OVERHEAD_BYTES;
             if (room < 0) {
-                throw invalid(commands, count, at, "it is cut: " + (end - at) + " bytes are left");
+                throw invalid(commands, count, at, "it is truncated: " + (end - at) + " bytes are left");
             }
             int payload = (int) INT.get(array, at);
             if (payload < 0 || payload > room) {

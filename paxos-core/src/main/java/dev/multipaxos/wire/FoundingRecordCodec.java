@@ -116,7 +116,7 @@ public final class FoundingRecordCodec {
                     case Foundation.MEMBERS_FIELD_NUMBER << 3 | DELIMITED -> {
                         members.add(Values.readAddress(in));
                         if (members.size() > Configuration.MEMBERS_MAX) {
-                            throw Head.bad("more than " + Configuration.MEMBERS_MAX + " founders");
+                            throw Head.bad("more than " + Configuration.MEMBERS_MAX + " initial members");
                         }
                     }
                     case Foundation.ORIGIN_FIELD_NUMBER << 3 | DELIMITED -> {
@@ -124,8 +124,8 @@ public final class FoundingRecordCodec {
                         origin = new FoundingRecord.Origin(
                                 past.getFounding(),
                                 past.getCluster(),
-                                Head.notNegative("the last slot of a past", past.getSlot()),
-                                Head.node("whose copy of a past it is", past.getNode()),
+                                Head.notNegative("the last restored slot", past.getSlot()),
+                                Head.node("the source of the restored state", past.getNode()),
                                 past.getRescued());
                     }
                     default -> Head.skip(in, tag);
@@ -166,10 +166,10 @@ public final class FoundingRecordCodec {
         positive("the largest value, in bytes,", record.valueBytesMax());
         positive("the largest frame, in bytes,", record.frameBytesMax());
         if (record.quorumSystem().isEmpty()) {
-            throw Head.bad("a founding record without a quorum system");
+            throw Head.bad("a bootstrap configuration without a quorum system");
         }
         if (record.members().isEmpty() || record.members().size() > Configuration.MEMBERS_MAX) {
-            throw Head.bad("a founding record with " + record.members().size() + " founders; there must be 1 to "
+            throw Head.bad("a bootstrap configuration with " + record.members().size() + " members; there must be 1 to "
                     + Configuration.MEMBERS_MAX);
         }
         inQuorum("phase 1", record.phase1(), record);
@@ -178,15 +178,15 @@ public final class FoundingRecordCodec {
         int before = 0;
         for (FoundingRecord.Founder member : record.members()) {
             if (member.node() <= before) {
-                throw Head.bad("founder " + member.node() + " after " + before
-                        + "; founders have positive ids, each once, ascending");
+                throw Head.bad("initial member " + member.node() + " after " + before
+                        + "; ids must be positive, unique and ascending");
             }
             if (member.address().isEmpty()) {
-                throw Head.bad("founder " + member.node() + " has no address");
+                throw Head.bad("initial member " + member.node() + " has no address");
             }
             if (member.zone().isEmpty() == zones) {
-                throw Head.bad("founder " + member.node() + " has " + (zones ? "no zone" : "a zone")
-                        + ", and the quorum system is `" + record.quorumSystem() + "`");
+                throw Head.bad("initial member " + member.node() + " has " + (zones ? "no zone" : "a zone")
+                        + ", but the quorum system is `" + record.quorumSystem() + "`");
             }
             before = member.node();
         }
@@ -201,7 +201,7 @@ public final class FoundingRecordCodec {
     private static void inQuorum(String phase, int quorum, FoundingRecord record) throws WireException {
         if (quorum < 1 || quorum > record.voters()) {
             throw Head.bad("a quorum of " + quorum + " for " + phase + " among " + record.voters()
-                    + (record.quorumSystem().equals(FoundingRecord.ZONES) ? " zones" : " founders"));
+                    + (record.quorumSystem().equals(FoundingRecord.ZONES) ? " zones" : " members"));
         }
     }
 }

@@ -103,7 +103,7 @@ final class Head {
     /** Skips an unknown field whose tag has just been read. */
     static void skip(CodedInputStream in, int tag) throws IOException {
         if (!in.skipField(tag)) {
-            throw bad("a group ends that did not begin");
+            throw bad("a Protocol Buffers group has an end tag but no start tag");
         }
     }
 

@@ -107,7 +107,7 @@ public final class HelloCodec {
         }
         int version = greeting.getVersion();
         if (version < 1) {
-            throw Head.bad("a greeting without a version; whoever dialled speaks another protocol");
+            throw Head.bad("a handshake without a version; the connecting peer uses another protocol");
         }
         return switch (greeting.getKindCase()) {
             case MEMBER -> member(version, greeting.getMember());
@@ -120,7 +120,7 @@ public final class HelloCodec {
                 new Hello.Refusal(
                         version, PeerText.oneLine(greeting.getRefusal().getReason()), exclusion(greeting.getRefusal()));
             case KIND_NOT_SET ->
-                throw Head.bad("a greeting of version " + version + " is of an unknown kind; this side speaks version "
+                throw Head.bad("a handshake of version " + version + " is of an unknown kind; this side uses version "
                         + Hello.PROTOCOL_VERSION);
         };
     }

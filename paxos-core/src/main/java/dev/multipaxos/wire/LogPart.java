@@ -44,12 +44,12 @@ public final class LogPart {
         while (in.hasRemaining()) {
             int length = in.remaining() < Integer.BYTES ? -1 : in.getInt();
             if (length < 0 || length > in.remaining()) {
-                throw Head.bad("a part of the log is cut");
+                throw Head.bad("a part of the log is truncated");
             }
             Record.Chosen next =
                     (Record.Chosen) RecordCodec.decode(kind, bytes.slice(bytes.length() - in.remaining(), length));
             if (!all.isEmpty() && next.slot() != all.get(all.size() - 1).slot() + 1) {
-                throw Head.bad("slot " + next.slot() + " stands behind slot "
+                throw Head.bad("slot " + next.slot() + " follows slot "
                         + all.get(all.size() - 1).slot());
             }
             all.add(next);

@@ -55,9 +55,9 @@ final class MembersReader {
                 }
             }
             return new Value.Reconfigure(
-                    change, Head.notNegative("the version that a change was made from", base), present(members));
+                    change, Head.notNegative("the base version of a membership change", base), present(members));
         } catch (IOException e) {
-            throw Head.invalid("change of the members", e);
+            throw Head.invalid("membership change", e);
         }
     }
 
@@ -90,7 +90,7 @@ final class MembersReader {
                 }
                 case MembersProto.Register.CHANGES_FIELD_NUMBER << 3 | DELIMITED -> {
                     if (changes.size() == Register.CHANGES_MAX) {
-                        throw Head.bad("more changes than the " + Register.CHANGES_MAX + " that are remembered");
+                        throw Head.bad("more changes than the " + Register.CHANGES_MAX + " that are retained");
                     }
                     MembersProto.Change change = Head.readMessage(in, CHANGE);
                     changes.add(new Register.Change(change.getId(), Head.slot(change.getSlot())));
@@ -99,14 +99,14 @@ final class MembersReader {
             }
         }
         return new Register(
-                Head.notNegative("the version of the members", version), former, present(members), named(), changes);
+                Head.notNegative("the membership version", version), former, present(members), named(), changes);
     }
 
     private void addNamed(int node) throws WireException {
         boolean begins = namedCount % 2 == 0;
         long before = namedCount == 0 ? -1 : named[namedCount - 1];
         if (node < 1 || (begins ? node <= before + 1 : node < before)) {
-            throw Head.bad("node " + node + " is out of its place among the ranges of ids, behind " + before);
+            throw Head.bad("node " + node + " is out of order in the ranges of ids, after " + before);
         }
         if (namedCount == named.length) {
             named = Arrays.copyOf(named, 2 * namedCount);
@@ -156,17 +156,17 @@ final class MembersReader {
             throws WireException {
         boolean zones = system.equals(FoundingRecord.ZONES);
         if (!zones && !system.equals(MAJORITY) && !system.equals(FLEXIBLE)) {
-            throw Head.bad("the quorum system `" + system + "` is unknown; a newer version may have named it");
+            throw Head.bad("the quorum system `" + system + "` is unknown; a newer version may have written it");
         }
         List<Voter> voters = new ArrayList<>();
         for (MembersProto.Voter voter : read) {
             if (voter.getRole() != VOTES) {
                 throw Head.bad("node " + voter.getNode() + " has role " + voter.getRole()
-                        + ", which this version does not know; a newer one may have given it");
+                        + ", which this version does not know; a newer version may have written it");
             }
             if (voter.getZone().isEmpty() == zones) {
                 throw Head.bad("node " + voter.getNode() + " has " + (zones ? "no zone" : "a zone")
-                        + ", and the quorum system is `" + system + "`");
+                        + ", but the quorum system is `" + system + "`");
             }
             voters.add(new Voter(Head.node("a member", voter.getNode()), voter.getStorage(), voter.getZone()));
         }

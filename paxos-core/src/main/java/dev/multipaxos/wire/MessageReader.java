@@ -347,7 +347,7 @@ final class MessageReader {
 
     private static void checkRange(long first, long last) throws WireException {
         if (first < 1 || first > last) {
-            throw Head.bad("no range of slots: " + first + ".." + last);
+            throw Head.bad("invalid range of slots: " + first + ".." + last);
         }
     }
 

@@ -21,8 +21,8 @@ public final class ProtocolBuffers {
             throw new IOException(
                     "the library needs Protocol Buffers " + RuntimeVersion.OSS_MAJOR + "." + RuntimeVersion.OSS_MINOR
                             + " or a later " + RuntimeVersion.OSS_MAJOR
-                            + ".x (com.google.protobuf:protobuf-java), and another version, or none, is on the class path: "
-                            + why,
+                            + ".x (com.google.protobuf:protobuf-java), but the class path has another version or"
+                            + " none: " + why,
                     e);
         }
     }

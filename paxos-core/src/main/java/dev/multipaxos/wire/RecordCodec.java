@@ -229,7 +229,7 @@ public final class RecordCodec {
      */
     public static RuntimeRecord decodeRuntimes(int kind, Bytes bytes) throws WireException {
         if (!isRuntimes(kind)) {
-            throw Head.bad("record kind " + kind + " is none of the runtime's");
+            throw Head.bad("record kind " + kind + " does not belong to the runtime");
         }
         try {
             CodedInputStream in = CodedInputStream.newInstance(bytes.array(), bytes.offset(), bytes.length());

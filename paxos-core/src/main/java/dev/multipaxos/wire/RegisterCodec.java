@@ -118,7 +118,7 @@ public final class RegisterCodec {
      */
     static String zone(String name) throws WireException {
         if (name.length() > ZONE_MAX) {
-            throw Head.bad("a zone whose name has " + name.length() + " characters; " + ZONE_MAX + " are the most");
+            throw Head.bad("a zone name of " + name.length() + " characters; the maximum is " + ZONE_MAX);
         }
         return name;
     }
@@ -157,8 +157,7 @@ public final class RegisterCodec {
     static Wish wish(MembersProto.Wish proto) throws WireException {
         for (List<Integer> named : List.of(proto.getRemovedList(), proto.getAddedList())) {
             if (named.size() > Configuration.MEMBERS_MAX) {
-                throw Head.bad("a change of " + named.size() + " members, where " + Configuration.MEMBERS_MAX
-                        + " are the most");
+                throw Head.bad("a change of " + named.size() + " members; the maximum is " + Configuration.MEMBERS_MAX);
             }
             for (int node : named) {
                 Head.node("a member", node);
@@ -168,7 +167,7 @@ public final class RegisterCodec {
         MembersProto.Counting counting = proto.getCounting();
         return new Wish(
                 proto.getChange(),
-                Head.notNegative("the version that a change was wanted from", proto.getBase()),
+                Head.notNegative("the base version of a change request", proto.getBase()),
                 Set.copyOf(new TreeSet<>(proto.getRemovedList())),
                 Set.copyOf(new TreeSet<>(proto.getAddedList())),
                 (int) Head.notNegative("a quorum", counted ? counting.getPhase1() : proto.getPhase1()),
@@ -194,7 +193,7 @@ public final class RegisterCodec {
         return new WishProgress(
                 proto.getChange(),
                 (int) Head.notNegative("the awaited node", proto.getNode()),
-                Head.notNegative("the slots to go", proto.getSlots()),
+                Head.notNegative("the number of remaining slots", proto.getSlots()),
                 PeerText.oneLine(proto.getWhy()),
                 proto.getRefused(),
                 Head.notNegative("the slot of a change", proto.getSlot()),

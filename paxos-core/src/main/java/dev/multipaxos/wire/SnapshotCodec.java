@@ -101,8 +101,8 @@ public final class SnapshotCodec {
     public static SnapshotPart.Header readHeader(InputStream in) throws IOException {
         SnapshotHeader header = parse("header of a snapshot", HEADER, next(in, PART_BYTES_MAX));
         if (header.getFormat() < 1 || header.getFormat() > FORMAT) {
-            throw Head.bad("the snapshot has format " + header.getFormat() + ", this version reads up to " + FORMAT
-                    + "; a newer one may have written it");
+            throw Head.bad("the snapshot has format " + header.getFormat() + ", but this version reads formats up to "
+                    + FORMAT + "; a newer version may have written it");
         }
         if (header.getConfigurations() < 1) {
             throw Head.bad("a snapshot without a configuration");
@@ -147,7 +147,7 @@ public final class SnapshotCodec {
             throw Head.bad("session " + session.getId() + " has the floor " + session.getFloor());
         }
         return new SnapshotPart.Session(session.getId(), session.getLastUseMillis(), session.getFloor(), (int)
-                Head.notNegative("the number of answers", session.getAnswers()));
+                Head.notNegative("the number of results", session.getAnswers()));
     }
 
     /**
@@ -157,7 +157,7 @@ public final class SnapshotCodec {
      * @throws IOException if {@code in} fails
      */
     public static SnapshotPart.Answer readAnswer(InputStream in) throws IOException {
-        SnapshotAnswer answer = parse("answer in a snapshot", ANSWER, next(in, Integer.MAX_VALUE));
+        SnapshotAnswer answer = parse("result in a snapshot", ANSWER, next(in, Integer.MAX_VALUE));
         return new SnapshotPart.Answer(
                 Head.slot(answer.getSequence()), Bytes.wrap(answer.getAnswer().toByteArray()));
     }
@@ -173,8 +173,8 @@ public final class SnapshotCodec {
     private static byte[] next(InputStream in, int bytesMax) throws IOException {
         int length = readLength(in);
         if (length < 0 || length > bytesMax) {
-            throw Head.bad("a part of " + Integer.toUnsignedString(length) + " bytes, where " + bytesMax
-                    + " are the most; this is no snapshot");
+            throw Head.bad("a part of " + Integer.toUnsignedString(length) + " bytes, but the maximum is " + bytesMax
+                    + "; this is not a snapshot");
         }
         // The buffer grows on demand, so a corrupt length wastes little memory.
         byte[] bytes = new byte[Math.min(length, PART_BYTES_FIRST)];
@@ -184,7 +184,7 @@ public final class SnapshotCodec {
             read += in.readNBytes(bytes, read, bytes.length - read);
         }
         if (read < length) {
-            throw Head.bad("a part of " + length + " bytes is cut after " + read);
+            throw Head.bad("a part of " + length + " bytes is truncated after " + read);
         }
         return bytes;
     }
@@ -201,6 +201,6 @@ public final class SnapshotCodec {
                 return length;
             }
         }
-        throw Head.bad("a length of more than five bytes; this is no snapshot");
+        throw Head.bad("a length of more than five bytes; this is not a snapshot");
     }
 }

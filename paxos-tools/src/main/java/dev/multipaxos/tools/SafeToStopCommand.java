@@ -52,7 +52,7 @@ final class SafeToStopCommand implements Callable<Integer> {
         Map<Integer, String> unavailable = new TreeMap<>(now.unavailable());
         survey.answers().forEach((id, answer) -> {
             if (answer.status() == null) {
-                unavailable.put(id, "it does not answer: " + answer.trouble());
+                unavailable.put(id, "it does not respond: " + answer.trouble());
             }
         });
         Map<Integer, String> unsafe = unsafe(survey, stopped);

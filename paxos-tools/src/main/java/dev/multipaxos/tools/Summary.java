@@ -98,7 +98,7 @@ final class Summary implements DirectoryVisitor {
         try {
             founding = FoundingRecordCodec.decode(foundingRecord);
         } catch (WireException e) {
-            damage("IDENTITY", 0, "the founding record is whole but cannot be understood: " + e.getMessage());
+            damage("IDENTITY", 0, "the bootstrap configuration is intact but cannot be decoded: " + e.getMessage());
         }
         identity = new Identity(node, storageId, founding);
     }
@@ -144,7 +144,7 @@ final class Summary implements DirectoryVisitor {
                 group.pinned.put(pinned.node(), pinned);
             }
         } catch (WireException e) {
-            damage(file, offset, "the record is as it was written but cannot be understood: " + e.getMessage());
+            damage(file, offset, "the record is intact but cannot be decoded: " + e.getMessage());
         }
     }
 
