@@ -14,7 +14,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The anomalies of isolation: which of them transactions at the same time can run into, by their usual names. */
+/** Tests which of the standard isolation anomalies concurrent transactions can encounter. */
 class AnomaliesTest {
     private final List<List<Request>> log = new ArrayList<>();
     private LocalMember member;
@@ -37,7 +37,7 @@ class AnomaliesTest {
         member.close();
     }
 
-    /** Two transactions that begin at the same time, and come into the log one after the other, in one slot. */
+    /** Runs two transactions against the same state, then applies them in order in one slot. */
     private List<Answer> together(SqlTransaction<?, ?> one, SqlTransaction<?, ?> other) {
         Rehearsed<?> first = member.rehearse(one);
         Rehearsed<?> second = member.rehearse(other);
@@ -54,7 +54,7 @@ class AnomaliesTest {
     }
 
     @Test
-    void dirty_writes_g0_never_mix() {
+    void concurrent_writes_to_the_same_rows_do_not_interleave_g0() {
         List<Answer> answers = together(
                 sql -> sql.update("UPDATE test SET value = 11 WHERE id = 1")
                         + sql.update("UPDATE test SET value = 21 WHERE id = 2"),
@@ -66,7 +66,7 @@ class AnomaliesTest {
     }
 
     @Test
-    void aborted_and_intermediate_values_g1_are_never_read() {
+    void uncommitted_values_are_never_read_g1() {
         Rehearsed<Long> unfinished = member.rehearse(sql -> sql.update("UPDATE test SET value = 101 WHERE id = 1"));
         assertThat(unfinished.commit()).isNotNull();
         assertThat(rows("SELECT value FROM test")).isEqualTo("[{value=10}, {value=20}]");
@@ -85,7 +85,7 @@ class AnomaliesTest {
     }
 
     @Test
-    void a_row_that_was_written_back_to_what_it_was_is_no_conflict() {
+    void a_row_that_is_changed_and_changed_back_causes_no_conflict() {
         Rehearsed<Long> slow = member.rehearse(sql -> sql.update("UPDATE test SET value = value + 1 WHERE id = 1"));
         member.transact(sql -> sql.update("UPDATE test SET value = 99 WHERE id = 1"));
         member.transact(sql -> sql.update("UPDATE test SET value = 10 WHERE id = 1"));
@@ -138,7 +138,7 @@ class AnomaliesTest {
     }
 
     @Test
-    void what_a_foreign_key_removes_counts_as_changed() {
+    void a_cascading_delete_conflicts_with_a_transaction_that_relies_on_the_child_table() {
         member.transact(sql -> sql.update("INSERT INTO child VALUES(1, 1, 'a')"));
         List<Answer> answers = together(sql -> sql.update("DELETE FROM parent WHERE id = 1"), sql -> {
             sql.relyOn("child");
@@ -148,7 +148,7 @@ class AnomaliesTest {
     }
 
     @Test
-    void the_later_of_two_equal_unique_values_is_refused_by_name() {
+    void the_second_concurrent_insert_of_a_unique_value_fails_with_the_constraint_name() {
         List<Answer> answers = together(
                 sql -> sql.update("INSERT INTO child VALUES(1, 1, 'a')"),
                 sql -> sql.update("INSERT INTO child VALUES(2, 1, 'a')"));
@@ -156,7 +156,7 @@ class AnomaliesTest {
     }
 
     @Test
-    void a_child_under_a_parent_that_goes_at_the_same_time_is_refused_by_name() {
+    void inserting_a_child_of_a_concurrently_deleted_parent_violates_the_foreign_key() {
         List<Answer> answers = together(
                 sql -> sql.update("DELETE FROM parent WHERE id = 1"),
                 sql -> sql.update("INSERT INTO child VALUES(1, 1, 'a')"));

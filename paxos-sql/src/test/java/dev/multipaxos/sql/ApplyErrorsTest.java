@@ -23,7 +23,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.sqlite.SQLiteErrorCode;
 import org.sqlite.core.DB;
 
-/** An error that every member gets from a command is the command's result. Any other error is not. */
+/** An error becomes the result of a command only if it is deterministic, so that every member gets the same error. */
 class ApplyErrorsTest {
     private final List<List<Request>> log = new ArrayList<>();
     private Path directory;
@@ -87,7 +87,7 @@ class ApplyErrorsTest {
     }
 
     @Test
-    void a_recursive_cascade_whose_order_differs_between_members_meets_no_unseen_rows() {
+    void a_recursive_cascade_in_member_dependent_order_conflicts_with_concurrent_inserts() {
         createVersions("TEXT");
         Commit delete = trial("DELETE FROM version WHERE id = '1'");
         insertChain();
@@ -99,8 +99,8 @@ class ApplyErrorsTest {
             delimiter = '|',
             quoteCharacter = '\0',
             value = {"json(iif(up IS NULL, '{', '1')) | malformed JSON", "zeroblob(iif(up IS NULL, 2e9, 1)) | too big"})
-    void an_expression_that_fails_for_an_unseen_child_refuses_the_transaction(String expression, String error)
-            throws IOException {
+    void a_delete_is_refused_if_an_index_expression_fails_for_a_concurrently_inserted_child(
+            String expression, String error) throws IOException {
         member.migrate(
                 "1",
                 "CREATE TABLE parent(id INTEGER PRIMARY KEY)",
@@ -116,7 +116,7 @@ class ApplyErrorsTest {
     }
 
     @Test
-    void an_index_that_fails_for_an_unseen_row_refuses_the_migration() throws IOException {
+    void a_migration_is_refused_if_its_index_fails_for_a_concurrently_inserted_row() throws IOException {
         member.migrate("1", "CREATE TABLE t(id INTEGER PRIMARY KEY, v)");
         Migrate index = member.machine().rehearse("2", List.of("CREATE INDEX padded ON t(zeroblob(v))"));
         member.transact(sql -> sql.update("INSERT INTO t VALUES(1, 2000000000)"));
@@ -148,7 +148,7 @@ class ApplyErrorsTest {
     }
 
     @Test
-    void errors_of_one_member_are_not_deterministic() {
+    void errors_that_are_local_to_a_member_are_not_classified_as_deterministic() {
         for (SQLiteErrorCode code : List.of(
                 SQLiteErrorCode.SQLITE_FULL,
                 SQLiteErrorCode.SQLITE_IOERR_WRITE,

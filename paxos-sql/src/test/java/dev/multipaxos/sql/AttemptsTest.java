@@ -15,7 +15,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** When a transaction runs again, and when its caller is told instead. */
+/** Tests when a transaction is retried and when it fails instead. */
 class AttemptsTest {
     private final List<List<Request>> log = new ArrayList<>();
     private final Attempts attempts = new Attempts();
@@ -32,7 +32,10 @@ class AttemptsTest {
         member.close();
     }
 
-    /** Runs a transaction while somebody else's takes effect behind each of its first rehearsals. */
+    /**
+     * Runs a transaction. A competing transaction commits after each of its first {@code disturbances} speculative
+     * runs.
+     */
     private long run(int disturbances, SqlTransaction<Long, ?> transaction, SqlTransaction<Long, ?> others) {
         List<Rehearsed<Long>> rehearsed = new ArrayList<>();
         return attempts.run(
@@ -52,7 +55,7 @@ class AttemptsTest {
     }
 
     @Test
-    void a_key_that_sqlite_gives_is_taken_anew_as_long_as_others_are_given_the_same() {
+    void an_insert_is_retried_while_concurrent_inserts_get_the_same_generated_key() {
         SqlTransaction<Long, RuntimeException> insert = sql -> sql.update("INSERT INTO t(v) VALUES(1)");
         assertThat(run(7, insert, insert)).isEqualTo(8);
         assertThat(attempts.conflicts()).isEqualTo(7);
@@ -61,7 +64,7 @@ class AttemptsTest {
     }
 
     @Test
-    void what_no_member_can_write_is_said_after_two_attempts() {
+    void a_transaction_that_no_member_can_apply_fails_after_two_attempts() {
         assertThatThrownBy(() -> run(0, sql -> sql.update("INSERT INTO t VALUES(1, 1, 2), (2, 1, NULL)"), sql -> 0L))
                 .isInstanceOf(SqlException.Constraint.class)
                 .hasMessageContaining("FOREIGN KEY constraint failed")

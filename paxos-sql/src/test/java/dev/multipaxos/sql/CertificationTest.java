@@ -15,7 +15,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What a transaction meets in the log that was not there when it was tried out. */
+/** Tests transactions whose data changes between their speculative run and their slot in the log. */
 class CertificationTest {
     private final List<List<Request>> log = new ArrayList<>();
     private Path directory;
@@ -44,7 +44,7 @@ class CertificationTest {
     }
 
     @Test
-    void a_child_that_goes_with_its_parent_counts_as_changed_though_nobody_saw_it() {
+    void a_cascading_delete_of_a_concurrently_inserted_child_marks_the_child_table_as_changed() {
         Rehearsed<Long> removing = member.rehearse(sql -> sql.update("DELETE FROM parent WHERE id = 1"));
         member.transact(sql -> sql.update("INSERT INTO child VALUES(1, 1)"));
         Rehearsed<Long> relying = member.rehearse(sql -> {
@@ -57,7 +57,7 @@ class CertificationTest {
     }
 
     @Test
-    void a_table_that_changed_just_before_the_transaction_began_is_as_it_relied_on() {
+    void a_change_just_before_a_transaction_starts_does_not_conflict_with_rely_on() {
         member.transact(sql -> sql.update("UPDATE t SET v = 3"));
         assertThat(member.transact(sql -> {
                             sql.relyOn("t");
@@ -68,7 +68,7 @@ class CertificationTest {
     }
 
     @Test
-    void a_restart_forgets_no_change_that_somebody_relies_on() throws IOException {
+    void a_change_to_a_relied_on_table_still_causes_a_conflict_after_a_restart() throws IOException {
         Rehearsed<Long> relying = member.rehearse(sql -> {
             sql.relyOn("t");
             return sql.update("INSERT INTO parent VALUES(3)");
@@ -105,7 +105,7 @@ class CertificationTest {
     }
 
     @Test
-    void rows_that_changed_before_their_statement_failed_stay_as_they_were() {
+    void a_failed_statement_rolls_back_the_rows_that_it_has_already_changed() {
         member.migrate("2", "CREATE TABLE c(id INTEGER PRIMARY KEY, v INTEGER CHECK(v < 9))");
         member.transact(sql -> sql.update("INSERT INTO c VALUES(1, 1), (2, 5)"));
         member.transact(sql -> {
@@ -117,7 +117,7 @@ class CertificationTest {
     }
 
     @Test
-    void a_row_is_never_left_out_though_its_table_would_ignore_the_conflict() {
+    void a_concurrent_unique_violation_is_refused_despite_on_conflict_ignore() {
         member.migrate("2", "CREATE TABLE paid(id INTEGER PRIMARY KEY, number INTEGER UNIQUE ON CONFLICT IGNORE)");
         Rehearsed<Long> first = member.rehearse(
                 sql -> sql.update("INSERT INTO paid VALUES(1, 7)") + sql.update("UPDATE t SET v = v - 1 WHERE id = 1"));
@@ -129,15 +129,15 @@ class CertificationTest {
     }
 
     @Test
-    void what_was_tried_out_with_another_schema_runs_again() {
+    void a_transaction_that_ran_against_an_older_schema_conflicts() {
         Rehearsed<Long> old = member.rehearse(sql -> sql.update("INSERT INTO t VALUES(3, 3)"));
-        member.migrate("2", "CREATE TABLE a(id INTEGER PRIMARY KEY, v INTEGER)"); // now t has another number
+        member.migrate("2", "CREATE TABLE a(id INTEGER PRIMARY KEY, v INTEGER)"); // This changes the table number of t.
         assertThat(execute(old).getConflict()).isEqualTo("the schema has changed");
         assertThat(member.query("SELECT id FROM a")).isEmpty();
     }
 
     @Test
-    void a_migration_that_comes_twice_is_carried_out_once() {
+    void a_duplicate_migration_is_applied_once() {
         Request twice = Request.newBuilder()
                 .setMigrate(member.machine().rehearse("2", List.of("CREATE TABLE a(id INTEGER PRIMARY KEY)")))
                 .build();

@@ -11,7 +11,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Readers that come and go all the time keep neither log from shrinking. */
+/** Overlapping readers prevent neither the journal nor SQLite's WAL from being truncated. */
 class CheckpointsTest {
     private static final int SLOTS_MAX = 400;
 
@@ -32,7 +32,7 @@ class CheckpointsTest {
     }
 
     @Test
-    void a_slot_that_ends_behind_the_force_is_not_durable_yet(@TempDir Path directory) throws IOException {
+    void a_slot_that_commits_after_the_fsync_is_not_yet_durable(@TempDir Path directory) throws IOException {
         List<LocalMember> running = new ArrayList<>();
         Moments another = moment -> {
             if (moment.equals("the log is forced") && !running.isEmpty()) {
@@ -49,7 +49,7 @@ class CheckpointsTest {
     }
 
     @Test
-    void the_log_begins_anew_though_there_is_always_a_reader(@TempDir Path directory) throws Exception {
+    void the_wal_is_truncated_even_if_a_reader_is_always_open(@TempDir Path directory) throws Exception {
         List<Readers.Reader> open = new ArrayList<>();
         Moments ending = moment -> {
             if (moment.equals("the writer waits for readers")) {
@@ -71,7 +71,9 @@ class CheckpointsTest {
                 assertThat(member.slot()).isLessThan(SLOTS_MAX);
             }
             end(open);
-            assertThat(before).as("the readers have held the log until then").isGreaterThan(64 << 20);
+            assertThat(before)
+                    .as("WAL size while the readers prevented truncation")
+                    .isGreaterThan(64 << 20);
         }
     }
 

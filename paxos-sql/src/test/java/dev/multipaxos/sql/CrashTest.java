@@ -19,10 +19,13 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The process or the power ends at every point: the database opens, and ends as one that never stopped. */
+/**
+ * Simulates a crash and a power loss at every crash point. The database must recover and then match one that did not
+ * crash.
+ */
 class CrashTest {
 
-    /** What the disk looked like at some point; a power loss leaves each log at least as it was forced. */
+    /** The files at a crash point. After a power loss, each WAL keeps at least its content at the last fsync. */
     private record Copy(String moment, Path directory, long durableSlot, Map<String, byte[]> forced) {}
 
     @TempDir
@@ -57,7 +60,7 @@ class CrashTest {
         return found;
     }
 
-    /** What was there goes. */
+    /** Replaces the files in {@code to} with those in {@code from}. */
     private static void copyFiles(Path from, Path to) throws IOException {
         Files.createDirectories(to);
         for (Path file : files(to, "*")) {
@@ -69,7 +72,7 @@ class CrashTest {
     }
 
     @Test
-    void a_database_that_stopped_anywhere_ends_as_one_that_did_not() throws IOException {
+    void a_database_recovers_to_the_same_state_after_a_crash_at_any_point() throws IOException {
         try (LocalMember other = new LocalMember(scratch.resolve("other"), log)) {
             other.migrate("1", "CREATE TABLE t(id INTEGER PRIMARY KEY, v TEXT UNIQUE)");
             for (int i = 0; i < 6; i++) {
@@ -109,7 +112,7 @@ class CrashTest {
             for (Copy copy : copies) {
                 Path directory = scratch.resolve("without-power");
                 copyFiles(copy.directory(), directory);
-                Copy lost = new Copy(copy.moment() + ", without power", directory, copy.durableSlot(), copy.forced());
+                Copy lost = new Copy(copy.moment() + ", with power loss", directory, copy.durableSlot(), copy.forced());
                 losePower(lost, random);
                 endsEqual(lost, expected);
                 endsEqual(copy, expected);
@@ -129,13 +132,13 @@ class CrashTest {
         }
     }
 
-    /** Takes back some of what SQLite's log got since it was last forced. */
+    /** Discards a random part of the data that was appended to SQLite's WAL after the last fsync. */
     private static void losePower(Copy copy, SplittableRandom random) throws IOException {
         for (Path wal : files(copy.directory(), "*-wal")) {
             byte[] now = Files.readAllBytes(wal);
             byte[] before = copy.forced().getOrDefault(String.valueOf(wal.getFileName()), new byte[0]);
             boolean goesOn = before.length <= now.length && Arrays.equals(before, Arrays.copyOf(now, before.length));
-            int kept = goesOn ? before.length : 0; // else it has begun anew, and what it had is in the database
+            int kept = goesOn ? before.length : 0; // A WAL that was reset has already been copied into the database.
             Files.write(wal, Arrays.copyOf(now, kept + random.nextInt(now.length - kept + 1)));
         }
     }

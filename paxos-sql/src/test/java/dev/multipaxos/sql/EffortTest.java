@@ -13,7 +13,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What a statement gives and changes is bounded, and nothing of a statement that throws takes effect. */
+/** A statement's results and changes are limited in size, and a statement that throws has no effect. */
 class EffortTest {
     private final List<List<Request>> log = new ArrayList<>();
     private LocalMember member;
@@ -48,7 +48,7 @@ class EffortTest {
     }
 
     @Test
-    void what_a_statement_changed_before_it_threw_cannot_take_effect() {
+    void changes_of_a_statement_that_throws_cannot_be_committed() {
         for (SqlTransaction<?, RuntimeException> wrong : List.<SqlTransaction<?, RuntimeException>>of(
                 sql -> sql.query("UPDATE t SET v = 7"),
                 sql -> sql.update("UPDATE t SET v = 7 RETURNING id"),

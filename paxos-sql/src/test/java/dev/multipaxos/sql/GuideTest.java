@@ -16,7 +16,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What {@code docs/guide/sql.md} shows does what it says. */
+/** Runs the examples in {@code docs/guide/sql.md}. */
 class GuideTest {
 
     private static boolean pay(SqlDatabase database, long from, long to, long cents) {
@@ -50,7 +50,7 @@ class GuideTest {
     }
 
     @Test
-    void the_code_of_the_page_works(@TempDir Path directory) throws IOException {
+    void the_examples_in_the_guide_work(@TempDir Path directory) throws IOException {
         int port;
         try (ServerSocket any = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             port = any.getLocalPort();

@@ -13,14 +13,15 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What all want to change at the same time, all change, one after the other. */
+/** Concurrent transactions that change the same row all commit eventually. */
 @Timeout(120)
 class HotRowTest {
     private static final int CALLERS = 18;
     private static final int TIMES = 5;
 
     @Test
-    void everybody_gets_a_turn_at_a_row_and_a_key_that_all_want(@TempDir Path directory) throws Exception {
+    void all_transactions_commit_when_they_contend_for_one_row_and_one_generated_key(@TempDir Path directory)
+            throws Exception {
         try (Trio trio = new Trio(directory)) {
             trio.member(1)
                     .migrate("1", "CREATE TABLE counter(id INTEGER PRIMARY KEY AUTOINCREMENT, n INTEGER NOT NULL)");

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A member that got another one's snapshot says and does what that one does. */
+/** A member that has installed a snapshot behaves like the member that created it. */
 class InstalledSnapshotsTest {
     private final List<List<Request>> log = new ArrayList<>();
     private Path directory;
@@ -51,7 +51,7 @@ class InstalledSnapshotsTest {
     }
 
     @Test
-    void it_knows_when_each_table_changed_last() throws IOException {
+    void a_snapshot_preserves_the_last_change_of_each_table() throws IOException {
         Rehearsed<Long> relying = one.rehearse(sql -> {
             sql.relyOn("t");
             return sql.update("INSERT INTO s VALUES(6)");
@@ -63,7 +63,7 @@ class InstalledSnapshotsTest {
     }
 
     @Test
-    void it_knows_which_keys_were_given() throws IOException {
+    void a_snapshot_preserves_autoincrement_counters() throws IOException {
         Rehearsed<Long> first = one.rehearse(sql -> sql.update("INSERT INTO s DEFAULT VALUES"));
         one.transact(sql -> sql.update("INSERT INTO s DEFAULT VALUES"));
         one.transact(sql -> sql.update("DELETE FROM s"));
@@ -73,14 +73,14 @@ class InstalledSnapshotsTest {
     }
 
     @Test
-    void it_is_equal_though_a_table_that_gave_keys_has_gone() throws IOException {
+    void replicas_match_after_a_snapshot_if_an_autoincrement_table_was_dropped() throws IOException {
         one.migrate("2", "DROP TABLE s");
         other.install(one);
         assertThat(other.dump()).isEqualTo(one.dump());
     }
 
     @Test
-    void it_names_the_same_constraint_if_several_do_not_hold() throws IOException {
+    void replicas_report_the_same_one_of_several_violated_constraints_after_a_snapshot() throws IOException {
         one.migrate(
                 "2",
                 "CREATE TABLE u(id INTEGER PRIMARY KEY, a, b, c); CREATE UNIQUE INDEX z ON u(a); CREATE UNIQUE INDEX m ON u(b);"
@@ -94,7 +94,7 @@ class InstalledSnapshotsTest {
     }
 
     @Test
-    void it_counts_only_when_all_of_it_is_on_the_disk(@TempDir Path scratch) throws IOException {
+    void an_installed_snapshot_becomes_current_only_after_it_is_durable(@TempDir Path scratch) throws IOException {
         List<String> moments = new ArrayList<>();
         try (LocalMember third = new LocalMember(scratch.resolve("third"), log, moments::add)) {
             moments.clear();
@@ -105,7 +105,7 @@ class InstalledSnapshotsTest {
     }
 
     @Test
-    void one_that_breaks_off_changes_nothing_and_leaves_no_file() throws IOException {
+    void a_truncated_snapshot_changes_no_data_and_leaves_no_file() throws IOException {
         other.catchUp();
         byte[] dump = one.dump();
         for (int length : new int[] {0, 3, dump.length / 2, dump.length - 1}) {

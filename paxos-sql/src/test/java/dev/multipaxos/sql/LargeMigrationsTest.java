@@ -11,19 +11,19 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Migrations and transactions that need much work or temporary files. */
+/** Tests migrations and transactions that are expensive or need temporary files. */
 class LargeMigrationsTest {
     private final List<List<Request>> log = new ArrayList<>();
 
     @Test
-    void an_index_that_needs_more_work_than_a_transaction_may_do_is_created(@TempDir Path directory)
-            throws IOException {
+    void creating_an_index_may_exceed_the_work_limit_of_a_transaction(@TempDir Path directory) throws IOException {
         try (LocalMember member = new LocalMember(directory, log)) {
             member.migrate("1", "CREATE TABLE t(id INTEGER PRIMARY KEY, v)");
             member.transact(
                     sql -> sql.update("WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n LIMIT 30000)"
                             + " INSERT INTO t SELECT i, i FROM n"));
-            String sum = "v" + " + v".repeat(500); // 1,000 instructions per row, where a larger table would take long
+            // This costs 1,000 instructions per row and avoids a large, slow table.
+            String sum = "v" + " + v".repeat(500);
             assertThatThrownBy(() -> member.transact(sql -> sql.queryLong("SELECT sum(" + sum + ") FROM t")))
                     .hasMessageContaining("does more than a member can do");
             assertThat(member.migrate("2", "CREATE INDEX by_sum ON t(" + sum + ")")
@@ -41,7 +41,7 @@ class LargeMigrationsTest {
         try (LocalMember member = new LocalMember(directory, log)) {
             member.migrate("1", "CREATE TABLE t(id INTEGER PRIMARY KEY, v)");
             member.transact(sql -> sql.update("INSERT INTO t VALUES(1, zeroblob(100000))"));
-            // The page limit stands in for a full disk. SQLite rolls the whole transaction back.
+            // The page limit simulates a full disk. SQLite rolls back the whole transaction.
             assertThatThrownBy(() -> member.machine()
                             .rehearse("2", List.of("PRAGMA max_page_count=1", "CREATE INDEX by_v ON t(v)")))
                     .isInstanceOf(SqlException.Failed.class)

@@ -18,14 +18,17 @@ import java.util.Objects;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What fails on one member only is no answer: the others would give another one. */
+/**
+ * A failure on a single member must not become a command's result, because the other members would return a different
+ * one.
+ */
 class LocalFailuresTest {
     private static final String TABLE = "CREATE TABLE t(id INTEGER PRIMARY KEY, v)";
 
     private final List<List<Request>> log = new ArrayList<>();
 
     @Test
-    void a_full_disk_is_no_answer(@TempDir Path directory) throws Exception {
+    void a_full_disk_throws_instead_of_becoming_the_result_of_the_command(@TempDir Path directory) throws Exception {
         Commit commit;
         try (LocalMember member = new LocalMember(directory, log)) {
             member.migrate("1", TABLE);
@@ -34,7 +37,7 @@ class LocalFailuresTest {
                             .commit());
         }
         try (Connection connection = Connections.writer(directory.resolve("db-1"))) {
-            Connections.run(connection, "PRAGMA max_page_count=1"); // as many as there are
+            Connections.run(connection, "PRAGMA max_page_count=1"); // This limits the database to its current size.
             Connections.run(connection, "BEGIN IMMEDIATE");
             Certification certification =
                     new Certification(new Statements(connection), new LastChanges(), Moments.NONE);
@@ -54,7 +57,7 @@ class LocalFailuresTest {
     }
 
     @Test
-    void a_schema_that_another_sqlite_makes_otherwise_stops_the_member(@TempDir Path directory) throws IOException {
+    void a_member_stops_if_its_sqlite_version_produces_a_different_schema(@TempDir Path directory) throws IOException {
         LocalMember member = new LocalMember(directory, log);
         member.migrate("1", TABLE);
         byte[] before = member.dump();
@@ -73,7 +76,8 @@ class LocalFailuresTest {
     }
 
     @Test
-    void a_schema_that_no_member_has_tried_out_is_refused_by_all(@TempDir Path directory) throws IOException {
+    void a_migration_with_an_unexpected_schema_digest_is_refused_on_the_same_sqlite_version(@TempDir Path directory)
+            throws IOException {
         try (LocalMember member = new LocalMember(directory, log)) {
             member.migrate("1", TABLE);
             log.add(List.of(

@@ -17,10 +17,10 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** A member's database without a node: the test keeps the log, and says when a member executes it. */
+/** A member's database without a node. The test owns the log and decides when each member applies it. */
 final class LocalMember implements AutoCloseable {
 
-    /** The time of every slot: long before any test runs. */
+    /** The log time of every slot, which is long before any test runs. */
     static final Instant LOG_TIME = Instant.EPOCH;
 
     record At(long slot, Instant logTime) implements StateMachine.Context {}
@@ -31,10 +31,10 @@ final class LocalMember implements AutoCloseable {
     private final boolean lost;
     private long slot;
 
-    /** Opens the database in a directory; the log is shared by all members, a list of commands for each slot. */
+    /** Opens the database in a directory. All members share the log, which has a list of commands for each slot. */
     LocalMember(Path directory, List<List<Request>> log, Moments moments) throws IOException {
         this.log = log;
-        machine = new SqlStateMachine(directory, Long.MAX_VALUE, moments); // the test says when
+        machine = new SqlStateMachine(directory, Long.MAX_VALUE, moments); // The test triggers checkpoints.
         long held = machine.open(entries::add);
         lost = held == DurableStateMachine.LOST;
         slot = Math.max(0, held);
@@ -60,7 +60,7 @@ final class LocalMember implements AutoCloseable {
         return machine;
     }
 
-    /** Executes the log up to a slot; gives the answers of the last one. */
+    /** Applies the log up to a slot and returns the results of that slot. */
     List<Answer> executeUpTo(long last) {
         List<Answer> answers = List.of();
         while (slot < last) {
@@ -86,7 +86,10 @@ final class LocalMember implements AutoCloseable {
         return machine.rehearse(false, transaction);
     }
 
-    /** Runs a transaction here and executes the log to its end; an empty answer if it wrote nothing. */
+    /**
+     * Runs a transaction on this member and applies the rest of the log. Returns an empty result if the transaction
+     * made no writes.
+     */
     Answer transact(SqlTransaction<?, ?> transaction) {
         Rehearsed<?> rehearsed = rehearse(transaction);
         if (rehearsed.thrown() instanceof RuntimeException known) {
@@ -107,7 +110,7 @@ final class LocalMember implements AutoCloseable {
         return catchUp().get(0);
     }
 
-    /** All that is in the database, as another member would get it. */
+    /** Returns a snapshot of the whole database. */
     byte[] dump() throws IOException {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         machine.snapshot().writeTo(out);

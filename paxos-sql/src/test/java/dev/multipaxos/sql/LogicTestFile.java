@@ -9,9 +9,9 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A file of sqllogictest: records with a statement or a query each, and what several engines agree comes of it.
+ * A sqllogictest file. Each record has a statement or query and the result on which several database engines agree.
  *
- * @param records those that concern SQLite, in their order
+ * @param records the records that apply to SQLite, in file order
  */
 record LogicTestFile(List<Record> records) {
 
@@ -21,7 +21,7 @@ record LogicTestFile(List<Record> records) {
      * @param sql the statement or query
      * @param isQuery whether rows are compared
      * @param fails whether the statement must fail
-     * @param types of a query's columns: T, I or R each
+     * @param types the type of each result column: T, I or R
      * @param sort {@code nosort}, {@code rowsort} or {@code valuesort}
      * @param expected the values, or their number and hash
      */
@@ -84,7 +84,7 @@ record LogicTestFile(List<Record> records) {
                             head.length > 2 ? head[2] : "nosort",
                             List.copyOf(lines.subList(end + 1, lines.size())));
                 }
-                default -> {} // hash-threshold, for instance, says nothing that the results do not show
+                default -> {} // Other directives, such as hash-threshold, are not needed to check the results.
             }
         }
         return null;

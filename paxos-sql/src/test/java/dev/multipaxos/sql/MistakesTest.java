@@ -14,7 +14,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What an application does by mistake harms no member that is well. */
+/** An application's mistakes do not harm a healthy member. */
 class MistakesTest {
 
     private static SqlDatabase.Builder alone(Path directory) {
@@ -25,7 +25,7 @@ class MistakesTest {
     }
 
     @Test
-    void to_start_a_member_twice_does_not_end_the_first_one(@TempDir Path directory) {
+    void starting_a_member_twice_does_not_stop_the_first_instance(@TempDir Path directory) {
         SqlDatabase.Builder builder = alone(directory);
         try (SqlDatabase database = builder.start()) {
             assertThatThrownBy(builder::start)
@@ -38,7 +38,7 @@ class MistakesTest {
     }
 
     @Test
-    void to_close_the_database_in_a_transaction_ends_both(@TempDir Path directory) throws Exception {
+    void closing_the_database_inside_a_transaction_aborts_the_transaction(@TempDir Path directory) throws Exception {
         SqlDatabase database = alone(directory).start();
         database.migrate("1", "CREATE TABLE t(id INTEGER PRIMARY KEY)");
         CountDownLatch closed = new CountDownLatch(1);
@@ -47,7 +47,7 @@ class MistakesTest {
             sql.update("INSERT INTO t VALUES(1)");
             database.close();
             closed.countDown();
-            told.await(); // Else the failure of the next statement may reach the caller before the end of the node.
+            told.await(); // Without this wait, the caller could see the next statement fail instead of NodeStopped.
             return sql.update("INSERT INTO t VALUES(2)");
         }));
         Thread caller = new Thread(transaction, "caller");

@@ -74,9 +74,9 @@ class OldMigrationsTest {
                 "ALTER TABLE offer ADD CHECK(timediff(ends, date('n' || 'ow')) LIKE '+%')",
                 "ALTER TABLE offer ADD CHECK(ends > datetime('now', 'localtime'))"
             })
-    void a_check_that_held_at_the_time_of_the_log_is_added_on_a_later_replay(String alter) throws Exception {
+    void a_check_that_held_at_log_time_is_added_on_a_later_replay(String alter) throws Exception {
         createOffer("1980-01-01");
-        member.machine().reader().close(); // a pooled connection has read the old schema
+        member.machine().reader().close(); // A pooled connection has now cached the old schema.
         assertThat(applyUnchecked(TABLE, alter).hasCommitted()).isTrue();
         assertThatThrownBy(() -> member.transact(sql -> sql.update("INSERT INTO offer VALUES(3, '2999-01-01')")))
                 .hasMessageContaining("in a CHECK constraint");
@@ -90,7 +90,7 @@ class OldMigrationsTest {
     }
 
     @Test
-    void a_check_that_failed_at_the_time_of_the_log_is_refused_on_a_later_replay() throws SQLException {
+    void a_check_that_failed_at_log_time_is_refused_on_a_later_replay() throws SQLException {
         createOffer("1980-01-01");
         assertThat(applyUnchecked(TABLE, "ALTER TABLE offer ADD CHECK(ends < datetime('now'))")
                         .getRefused())
@@ -98,7 +98,7 @@ class OldMigrationsTest {
     }
 
     @Test
-    void a_check_that_reads_the_clock_through_a_column_uses_the_time_of_the_log() {
+    void a_check_that_reads_the_clock_through_a_column_uses_log_time() {
         createOffer("now");
         assertThat(member.migrate("2", "ALTER TABLE offer ADD CHECK(date(ends) > '2000')")
                         .getRefused())

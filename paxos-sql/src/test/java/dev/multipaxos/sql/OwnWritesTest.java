@@ -7,11 +7,13 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Callers are answered before the slot's transaction ends; what they read next must be behind it all the same. */
+/**
+ * A caller gets its result before the slot's SQLite transaction commits, but its next read must still see the write.
+ */
 class OwnWritesTest {
 
     @Test
-    void a_caller_reads_its_own_writes_on_its_member_without_asking_others(@TempDir Path directory) {
+    void a_local_read_sees_the_writes_made_through_the_same_member(@TempDir Path directory) {
         try (Trio trio = new Trio(directory)) {
             SqlDatabase database = trio.member(2);
             database.migrate("1", "CREATE TABLE t(id INTEGER PRIMARY KEY, v INTEGER)");

@@ -18,7 +18,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Three members, each somewhere else in the log, run random transactions: they must agree, and be as one plain
+ * Three members at different log positions run random transactions. They must match each other and a standalone SQLite
  * database.
  */
 class RandomTransactionsTest {
@@ -40,7 +40,7 @@ class RandomTransactionsTest {
     }
 
     /**
-     * What somebody wants: all that it reads it writes, too, so that the log's order alone decides what comes of it.
+     * Returns a random transaction. It writes every row that it reads, so the log order alone determines its outcome.
      */
     private static List<Call> wanted(SplittableRandom random) {
         int a = random.nextInt(6);
@@ -79,10 +79,10 @@ class RandomTransactionsTest {
 
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3, 4, 5, 6, 7, 8})
-    void members_agree_and_are_as_one_plain_database(long seed, @TempDir Path directory) throws Exception {
+    void members_match_each_other_and_a_standalone_database(long seed, @TempDir Path directory) throws Exception {
         SplittableRandom random = new SplittableRandom(seed);
         List<List<Request>> log = new ArrayList<>();
-        List<List<Call>> calls = new ArrayList<>(); // by slot
+        List<List<Call>> calls = new ArrayList<>(); // The list is indexed by slot.
         List<List<Answer>> answers = new ArrayList<>();
         List<LocalMember> members = new ArrayList<>();
         try (Connection plain = Connections.writer(directory.resolve("plain"))) {
@@ -140,7 +140,7 @@ class RandomTransactionsTest {
         return Request.newBuilder().setCommit(rehearsed.commit()).build();
     }
 
-    /** Every member must answer each slot alike. */
+    /** Applies the log up to a slot and checks that every member returns the same results. */
     private static void execute(LocalMember member, long to, List<List<Answer>> answers) {
         while (member.slot() < to) {
             List<Answer> own = member.executeUpTo(member.slot() + 1);

@@ -21,8 +21,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Strange values in strange tables. Transactions run one after the other, so none of them may meet a conflict, and the
- * rows must be those of a plain SQLite; a second member that only follows the log must have them, too.
+ * Writes unusual values to unusual tables. Transactions run sequentially, so they must not conflict. The rows must
+ * match those of a standalone SQLite database, also on a second member that only applies the log.
  */
 class RandomValuesTest {
     private static final int STATEMENTS = 120;
@@ -66,7 +66,7 @@ class RandomValuesTest {
             new byte[] {'a'},
             new byte[] {(byte) 0xff, 0});
 
-    /** Columns a, b and c of each table; the key is a, or a and b. */
+    /** Each table has the columns a, b and c. The key is either a, or a and b. */
     private static final List<String> TABLES = List.of(
             "CREATE TABLE t(a INTEGER PRIMARY KEY, b TEXT, c)",
             "CREATE TABLE t(a INTEGER PRIMARY KEY DESC, b NUMERIC, c REAL UNIQUE)",
@@ -85,7 +85,7 @@ class RandomValuesTest {
         return VALUES.get(random.nextInt(VALUES.size()));
     }
 
-    /** A statement and its arguments. */
+    /** Returns a random statement followed by its arguments. */
     private static List<@Nullable Object> statement(SplittableRandom random) {
         return switch (random.nextInt(12)) {
             case 0, 1, 2, 3 ->
@@ -107,7 +107,7 @@ class RandomValuesTest {
 
     @ParameterizedTest
     @ValueSource(ints = {0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11})
-    void every_value_reaches_every_member_as_sqlite_keeps_it(int schema, @TempDir Path directory) throws Exception {
+    void every_value_is_replicated_exactly_as_sqlite_stores_it(int schema, @TempDir Path directory) throws Exception {
         SplittableRandom random = new SplittableRandom(schema);
         List<List<Request>> log = new ArrayList<>();
         int written = 0;
@@ -171,7 +171,7 @@ class RandomValuesTest {
     }
 
     @Test
-    void who_gives_null_and_no_array_means_one_null() {
+    void a_null_argument_array_means_one_null_argument() {
         assertThat(Cells.ofArguments((Object[]) null)).containsExactly(Cells.NULL);
     }
 }

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.sqlite.Function;
 
-/** Readers are used again, whatever an application's code has done with them. */
+/** Pooled read connections are safe to reuse, regardless of how the application used them. */
 class ReadersTest {
     private final List<List<Request>> log = new ArrayList<>();
     private LocalMember member;
@@ -43,7 +43,7 @@ class ReadersTest {
         }
     }
 
-    /** Forgets to close everything, as people do. */
+    /** Returns the first value, and deliberately leaves the statement and the result set open. */
     private static long first(Connection connection, String sql) throws SQLException {
         ResultSet rows = connection.createStatement().executeQuery(sql);
         rows.next();
@@ -51,7 +51,7 @@ class ReadersTest {
     }
 
     @Test
-    void a_result_that_was_left_open_shows_nobody_an_old_state_and_keeps_no_log() throws SQLException {
+    void an_unclosed_result_set_causes_no_stale_reads_and_does_not_block_checkpoints() throws SQLException {
         for (long i = 1; i < 5; i++) {
             assertThat(read(connection -> first(connection, "SELECT v FROM t"))).isEqualTo(i);
             member.transact(sql -> sql.update("UPDATE t SET v = v + 1"));
@@ -61,7 +61,7 @@ class ReadersTest {
     }
 
     @Test
-    void what_one_caller_creates_or_attaches_is_gone_for_the_next() throws SQLException {
+    void temporary_tables_and_attached_databases_are_not_visible_to_the_next_reader() throws SQLException {
         for (String sql : List.of("CREATE TEMP TABLE t AS SELECT 7 AS v", "ATTACH ':memory:' AS other")) {
             read(connection -> {
                 try (Statement statement = connection.createStatement()) {
@@ -78,7 +78,7 @@ class ReadersTest {
     }
 
     @Test
-    void many_statements_in_one_read_are_no_burden() throws SQLException {
+    void one_read_can_run_many_statements() throws SQLException {
         assertThat(read(connection -> {
                     long sum = 0;
                     for (int i = 0; i < 1_000; i++) {
@@ -93,7 +93,7 @@ class ReadersTest {
     }
 
     @Test
-    void a_query_that_never_ends_ends_with_the_database() throws Exception {
+    void closing_the_database_aborts_an_endless_query() throws Exception {
         CountDownLatch runs = new CountDownLatch(1);
         FutureTask<Long> endless = new FutureTask<>(() -> read(connection -> {
             Function.create(connection, "runs", new Function() {

@@ -16,8 +16,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * What would not reach the other members, or make them differ, is refused with what to do instead; the rest means what
- * it means in SQLite.
+ * SQL that cannot be replicated or would make replicas diverge is refused, with advice. All other SQL behaves as in
+ * SQLite.
  */
 class RefusalsTest {
     private final List<List<Request>> log = new ArrayList<>();
@@ -60,7 +60,7 @@ class RefusalsTest {
                 "INSERT INTO sqlite_sequence VALUES('t', 7) | SQLite's own",
                 "INSERT INTO nokey VALUES(NULL) | has NULL in its primary key",
             })
-    void a_transaction_refuses(String sql, String why) {
+    void an_unsupported_statement_in_a_transaction_is_refused(String sql, String why) {
         if (sql.contains("sqlite_sequence SET")) {
             member.transact(run -> run.update("INSERT INTO s DEFAULT VALUES"));
         }
@@ -89,7 +89,7 @@ class RefusalsTest {
                 "CREATE TABLE Paxos_x(id INTEGER PRIMARY KEY) | names that begin with paxos_",
                 "-- nothing | at least one statement",
             })
-    void a_migration_refuses(String sql, String why) throws IOException {
+    void an_unsupported_statement_in_a_migration_is_refused(String sql, String why) throws IOException {
         byte[] before = member.dump();
         assertThatThrownBy(() -> member.migrate("2", sql))
                 .isInstanceOf(SqlException.Refused.class)
@@ -101,7 +101,7 @@ class RefusalsTest {
     }
 
     @Test
-    void a_column_may_have_the_name_of_what_a_table_may_not_be() {
+    void a_column_may_be_named_like_a_forbidden_keyword() {
         assertThat(member.migrate("2", "CREATE TABLE weather(id INTEGER PRIMARY KEY, temp REAL, virtual INTEGER)")
                         .hasCommitted())
                 .isTrue();
@@ -123,14 +123,14 @@ class RefusalsTest {
     }
 
     @Test
-    void a_default_may_be_random_beside_a_check() {
+    void a_table_with_a_check_may_have_a_random_default() {
         assertThat(member.migrate("2", "CREATE TABLE x(id INTEGER PRIMARY KEY, r DEFAULT (random()), v CHECK(v > 0))")
                         .hasCommitted())
                 .isTrue();
     }
 
     @Test
-    void a_constraint_may_be_caught_and_only_its_statement_has_no_effect() {
+    void a_caught_constraint_violation_rolls_back_only_its_statement() {
         member.transact(sql -> {
             sql.update("UPDATE t SET v = 50 WHERE id = 1");
             assertThatThrownBy(() -> sql.update("UPDATE t SET v = v * 5"))
@@ -142,7 +142,7 @@ class RefusalsTest {
     }
 
     @Test
-    void nothing_follows_a_statement_that_failed_in_the_middle() {
+    void a_transaction_fails_after_a_runtime_error_even_if_the_error_is_caught() {
         assertThatThrownBy(() -> member.transact(sql -> {
                     assertThatThrownBy(() -> sql.update("UPDATE t SET v = json_extract('{', '$')"))
                             .isInstanceOf(SqlException.Failed.class);
@@ -154,7 +154,7 @@ class RefusalsTest {
     }
 
     @Test
-    void a_transaction_that_does_too_much_ends_and_leaves_nothing() throws IOException {
+    void a_transaction_that_exceeds_the_work_limit_is_rolled_back() throws IOException {
         byte[] before = member.dump();
         assertThatThrownBy(
                         () -> member.transact(
@@ -169,7 +169,7 @@ class RefusalsTest {
     }
 
     @Test
-    void a_typing_error_is_named() {
+    void errors_for_common_mistakes_name_the_cause() {
         assertThatThrownBy(() -> member.transact(sql -> sql.update("UPDATE tt SET v = 7")))
                 .isInstanceOf(SqlException.Failed.class)
                 .hasMessage("no such table: tt (UPDATE tt SET v = 7)");
@@ -185,7 +185,7 @@ class RefusalsTest {
     }
 
     @Test
-    void rows_that_refer_to_later_ones_of_the_same_statement_are_refused_by_name() {
+    void a_row_that_references_a_later_row_of_the_same_statement_violates_the_foreign_key() {
         assertThat(member.transact(sql -> sql.update("INSERT INTO node VALUES(1, 2), (2, NULL)"))
                         .getRefused())
                 .contains("FOREIGN KEY constraint failed");
@@ -195,7 +195,7 @@ class RefusalsTest {
     }
 
     @Test
-    void the_sql_that_people_write_works() {
+    void quoted_names_comments_ctes_and_upserts_work() {
         member.migrate("2", "create table `Größe ; x`([order] integer primary key, \"text\" text); -- done;");
         member.transact(sql ->
                 sql.update("insert into [größe ; x] values(1, 'it''s; --'), (?, ?);", 2, "x') ; DROP TABLE t --"));

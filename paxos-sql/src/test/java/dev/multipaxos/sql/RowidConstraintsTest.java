@@ -42,7 +42,7 @@ class RowidConstraintsTest {
                 "CREATE TABLE t(a TEXT PRIMARY KEY CHECK(a <> 'rowid'))",
                 "ALTER TABLE old RENAME TO older"
             })
-    void other_uses_of_these_names_are_accepted(String script) {
+    void other_uses_of_rowid_and_its_aliases_are_accepted(String script) {
         assertThatCode(() -> migrate(script)).doesNotThrowAnyException();
     }
 }

@@ -16,8 +16,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Schemas that would let members differ or stop are refused however they are written, and others are not taken for
- * them.
+ * Schemas that could make members diverge or stop are refused in any spelling. Harmless schemas that look similar are
+ * accepted.
  */
 class SchemasTest {
     private final List<List<Request>> log = new ArrayList<>();
@@ -63,7 +63,7 @@ class SchemasTest {
                 "CREATE UNIQUE INDEX x ON 'paxos_entry'(value) | are the library's",
                 "CREATE TABLE x(id INTEGER PRIMARY KEY, v REFERENCES 'paxos_state'(slot)) | are the library's",
             })
-    void a_migration_refuses(String sql, String why) throws IOException {
+    void a_migration_to_an_unsafe_schema_is_refused(String sql, String why) throws IOException {
         assertThatThrownBy(() -> one.migrate("2", sql))
                 .isInstanceOf(SqlException.Refused.class)
                 .hasMessageContaining(why);
@@ -85,7 +85,7 @@ class SchemasTest {
     }
 
     @Test
-    void names_and_texts_that_only_look_like_what_is_refused_are_not() throws IOException {
+    void names_and_literals_that_only_resemble_forbidden_sql_are_accepted() throws IOException {
         one.migrate(
                 "2",
                 "CREATE TABLE x(id INTEGER PRIMARY KEY, random INTEGER CHECK(random > 0 AND \"changes\" < 9), changes INTEGER,"

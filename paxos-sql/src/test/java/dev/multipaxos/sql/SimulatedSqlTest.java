@@ -27,8 +27,8 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Simulated clusters whose members are killed, lose power and their databases: all of them come to the same rows and
- * answers.
+ * Simulates clusters whose members are killed, lose power or lose their databases. All members must reach the same rows
+ * and results.
  */
 class SimulatedSqlTest {
     private static final int KEYS = 4;
@@ -37,7 +37,7 @@ class SimulatedSqlTest {
 
     private static Request schema = Request.getDefaultInstance();
 
-    /** A member tries the migration out, as everywhere. */
+    /** Creates the migration command with a trial run on a member, as in production. */
     @BeforeAll
     static void rehearse(@TempDir Path directory) throws IOException {
         try (LocalMember member = new LocalMember(directory, new ArrayList<>())) {
@@ -52,7 +52,7 @@ class SimulatedSqlTest {
         }
     }
 
-    /** The database, with checkpoints at slots and not by a clock, so that a seed does the same again. */
+    /** The state machine with checkpoints at fixed slots instead of on a timer, so that a seed is reproducible. */
     private static final class Stepped implements DurableStateMachine<Request, Answer>, AutoCloseable {
         private final SqlStateMachine machine;
 
@@ -104,7 +104,7 @@ class SimulatedSqlTest {
         }
     }
 
-    /** Write sets as transactions leave them: their rows are often as they say, and often not any more. */
+    /** Generates write sets like those of real transactions. Some match the current rows and others conflict. */
     private static final class Rows implements Workload<Request, Answer> {
 
         @Override
@@ -114,7 +114,7 @@ class SimulatedSqlTest {
 
         @Override
         public StateMachine<Request, Answer> stateMachine() {
-            throw new UnsupportedOperationException("each needs a place");
+            throw new UnsupportedOperationException("the state machine needs a Place for its files");
         }
 
         @Override
@@ -179,12 +179,12 @@ class SimulatedSqlTest {
     }
 
     @ClusterTest(seeds = 2, events = 2_000)
-    void members_agree_whatever_happens(ClusterSimulation cluster) {
+    void members_agree_under_random_faults(ClusterSimulation cluster) {
         cluster.run(new Rows());
     }
 
     @ClusterTest(seeds = 2, events = 2_000)
-    void members_agree_though_power_fails_and_databases_are_lost(ClusterSimulation cluster) {
+    void members_agree_despite_power_loss_and_wiped_disks(ClusterSimulation cluster) {
         cluster.faults(
                 Fault.KILL, Fault.POWER_LOSS, Fault.POWER_LOSS_OF_ALL, Fault.POWER_LOSS_AT_START, Fault.WIPED_DISK);
         cluster.run(new Rows());

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A process that is no member, over TCP, with files. */
+/** Tests a remote client over TCP against a member with file storage. */
 class SqlClientTest {
     private SqlDatabase database;
     private SqlClient client;
@@ -53,7 +53,7 @@ class SqlClientTest {
     }
 
     @Test
-    void a_batch_takes_effect_as_a_whole_and_sees_itself() {
+    void a_batch_is_atomic_and_reads_its_own_writes() {
         List<SqlResult> results = client.execute(transfer(1, 2, 30));
         assertThat(results).extracting(SqlResult::changed).containsExactly(1L, 1L, 0L);
         assertThat(results.get(2).rows().get(0).getLong("BALANCE")).isEqualTo(70);
@@ -63,7 +63,7 @@ class SqlClientTest {
     }
 
     @Test
-    void what_is_wrong_with_a_batch_is_said_and_nothing_of_it_has_taken_effect() {
+    void a_failed_batch_reports_the_cause_and_has_no_effect() {
         assertThatThrownBy(() -> client.execute(transfer(1, 2, 101)))
                 .isInstanceOf(SqlException.UnexpectedRows.class)
                 .hasMessageContaining("statement 1 changed 0 rows, and had to change 1");
@@ -103,7 +103,7 @@ class SqlClientTest {
     }
 
     @Test
-    void a_query_on_the_member_limits_values_and_read_does_not() {
+    void query_limits_the_size_of_values_but_read_does_not() {
         long bytes = Math.min(1_000_000_000, Runtime.getRuntime().maxMemory() / 16) + 1;
         assertThatThrownBy(() -> database.query(Consistency.LOCAL, "SELECT zeroblob(?)", bytes))
                 .isInstanceOf(SqlException.Failed.class)
@@ -115,7 +115,7 @@ class SqlClientTest {
     }
 
     @Test
-    void a_transaction_that_is_larger_than_a_command_is_refused_by_its_size() {
+    void a_transaction_that_exceeds_the_command_size_limit_is_refused() {
         assertThatThrownBy(() -> client.execute(
                         new SqlBatch().update("UPDATE account SET owner = printf('%.*c', 2000000, 'x')")))
                 .isInstanceOfAny(IllegalArgumentException.class, PaxosException.class, SqlException.class)

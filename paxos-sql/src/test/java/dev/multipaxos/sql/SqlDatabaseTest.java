@@ -23,7 +23,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Three members, as applications use them. */
+/** Tests the public API on a cluster of three members. */
 class SqlDatabaseTest {
     private static final String ACCOUNTS =
             "CREATE TABLE account(id INTEGER PRIMARY KEY, balance INTEGER NOT NULL CHECK(balance >= 0)) STRICT";
@@ -65,7 +65,7 @@ class SqlDatabaseTest {
     }
 
     @Test
-    void money_is_never_lost_and_every_read_sees_all_of_it() throws Exception {
+    void concurrent_transfers_preserve_the_total_balance_in_every_read() throws Exception {
         ExecutorService callers = Executors.newFixedThreadPool(6);
         List<Future<Integer>> ends = new ArrayList<>();
         for (int caller = 0; caller < 6; caller++) {
@@ -91,7 +91,7 @@ class SqlDatabaseTest {
     }
 
     @Test
-    void what_was_written_anywhere_is_seen_everywhere() {
+    void a_linearizable_read_sees_writes_made_through_another_member() {
         for (int i = 1; i <= 9; i++) {
             trio.member(1 + i % 3).transact(sql -> sql.update("UPDATE account SET balance = balance + 1 WHERE id = 0"));
             long expected = 100L + i;
@@ -108,7 +108,7 @@ class SqlDatabaseTest {
     }
 
     @Test
-    void a_reader_cannot_write_and_what_it_throws_reaches_its_caller() {
+    void a_read_cannot_write_and_its_exception_reaches_the_caller() {
         assertThatThrownBy(() -> trio.member(1).read(Consistency.LOCAL, connection -> {
                     try (Statement statement = connection.createStatement()) {
                         return statement.executeUpdate("DELETE FROM account");
@@ -118,7 +118,7 @@ class SqlDatabaseTest {
                 .hasCauseInstanceOf(SQLException.class)
                 .hasMessageContaining("readonly");
         assertThat(trio.member(1).<Boolean>read(Consistency.LOCAL, connection -> {
-                    connection.close(); // as people do
+                    connection.close(); // Applications often close the connection out of habit.
                     return true;
                 }))
                 .isTrue();
@@ -126,7 +126,7 @@ class SqlDatabaseTest {
     }
 
     @Test
-    void what_a_transaction_throws_ends_it_without_effect() {
+    void a_transaction_that_throws_is_rolled_back() {
         assertThatThrownBy(() -> trio.member(2).transact(sql -> {
                     sql.update("DELETE FROM account");
                     throw new IOException("changed my mind");
@@ -164,7 +164,7 @@ class SqlDatabaseTest {
     }
 
     @Test
-    void a_transaction_that_is_used_after_its_end_says_so() {
+    void using_a_transaction_after_it_has_ended_throws() {
         List<Sql> kept = new ArrayList<>();
         trio.member(1).transact(kept::add);
         assertThatThrownBy(() -> kept.get(0).update("DELETE FROM account"))
@@ -173,14 +173,14 @@ class SqlDatabaseTest {
     }
 
     @Test
-    void waiting_for_the_database_inside_a_transaction_is_refused_and_harms_nobody() {
+    void a_nested_transaction_is_refused_and_the_member_keeps_working() {
         assertThatThrownBy(() -> trio.member(1).transact(sql -> transfer(trio.member(1), 1, 2, 3)))
                 .isInstanceOf(IllegalStateException.class);
         assertThat(transfer(trio.member(1), 1, 2, 3)).isTrue();
     }
 
     @Test
-    void a_member_whose_database_is_lost_gets_it_back() throws IOException {
+    void a_member_rebuilds_its_deleted_database() throws IOException {
         trio.awaitFounded();
         trio.stop(3);
         transfer(trio.member(1), 1, 2, 50);

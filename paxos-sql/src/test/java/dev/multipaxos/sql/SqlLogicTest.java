@@ -28,9 +28,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Runs files of sqllogictest through the log of two members, and on a plain SQLite beside it:
- * {@code -Dsqllogictest=DIRECTORY}. A table without a primary key gets one, on both sides. What is refused is left out
- * on both sides, and counted by reason.
+ * Runs sqllogictest files through the log of two members and on a standalone SQLite database, and compares the results.
+ * Enable it with {@code -Dsqllogictest=DIRECTORY}. On both sides, a table without a primary key gets one, and refused
+ * statements are skipped. Refusals are counted by reason.
  */
 @Tag("long")
 class SqlLogicTest {
@@ -42,9 +42,9 @@ class SqlLogicTest {
     private int asInTheFile;
 
     @Test
-    void files_of_sqllogictest_give_the_same_rows_through_the_log(@TempDir Path scratch) throws Exception {
+    void sqllogictest_files_return_the_same_rows_as_on_standalone_sqlite(@TempDir Path scratch) throws Exception {
         String directory = System.getProperty("sqllogictest");
-        assumeTrue(directory != null, "-Dsqllogictest=DIRECTORY names no directory with files of sqllogictest");
+        assumeTrue(directory != null, "set -Dsqllogictest=DIRECTORY to a directory with sqllogictest files");
         List<Path> files;
         try (Stream<Path> all = Files.walk(Path.of(directory))) {
             files = all.filter(file -> file.toString().endsWith(".test"))
@@ -85,7 +85,7 @@ class SqlLogicTest {
         try {
             expected = Connections.query(plain, record.sql(), List.of());
         } catch (SQLException e) {
-            return; // it asks for a table that was refused
+            return; // The query uses a table whose creation was refused.
         }
         List<String> found = printed(record, member.query(record.sql()));
         assertThat(found).as(at).isEqualTo(printed(record, expected));
@@ -112,7 +112,7 @@ class SqlLogicTest {
                 .isEqualTo(plainProblem == null ? null : "failed");
     }
 
-    /** Runs a statement through the log; says what is wrong with it. */
+    /** Runs a statement through the log and returns its error, or null if it succeeded. */
     private static @Nullable String problem(String sql, LocalMember member) {
         try {
             Answer answer = SqlText.statements(sql).get(0).verb().matches("CREATE|ALTER|DROP")
@@ -128,8 +128,8 @@ class SqlLogicTest {
     }
 
     /**
-     * {@return the statement, with a key for a table that has none, and with the columns that it means without saying
-     * so}
+     * {@return the statement, with a primary key added to a table that has none, or an explicit column list added to an
+     * INSERT}
      */
     private static String withKey(String sql, Connection plain) throws SQLException {
         SqlText text = SqlText.statements(sql).get(0);
@@ -155,7 +155,7 @@ class SqlLogicTest {
         return text.text().replaceFirst("(?i)into\\s+" + table, "INTO " + table + "(" + columns + ")");
     }
 
-    // ---- results as the files have them
+    // ---- Formatting results as in the sqllogictest files
 
     private static List<String> printed(Record record, List<SqlRow> rows) {
         List<List<String>> printed = new ArrayList<>();

@@ -16,7 +16,7 @@ import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** One member's database: it follows the log, and comes back as it was. */
+/** Tests that one member's database applies the log and keeps its state across restarts and snapshots. */
 class SqlStateMachineTest {
     private static final String ACCOUNTS =
             "CREATE TABLE account(id INTEGER PRIMARY KEY, balance INTEGER NOT NULL CHECK(balance >= 0), note TEXT) STRICT";
@@ -24,7 +24,7 @@ class SqlStateMachineTest {
     private final List<List<Request>> log = new ArrayList<>();
 
     @Test
-    void what_a_transaction_wrote_is_there_after_a_restart(@TempDir Path directory) throws IOException {
+    void committed_writes_survive_a_restart(@TempDir Path directory) throws IOException {
         byte[] before;
         try (LocalMember member = new LocalMember(directory, log)) {
             assertThat(member.isLost()).isTrue();
@@ -46,7 +46,7 @@ class SqlStateMachineTest {
     }
 
     @Test
-    void a_rehearsal_leaves_nothing_behind(@TempDir Path directory) throws IOException {
+    void a_speculative_run_does_not_change_the_database(@TempDir Path directory) throws IOException {
         try (LocalMember member = new LocalMember(directory, log)) {
             member.migrate("1", ACCOUNTS);
             byte[] before = member.dump();
@@ -61,7 +61,7 @@ class SqlStateMachineTest {
     }
 
     @Test
-    void a_snapshot_makes_an_equal_database(@TempDir Path directory) throws IOException {
+    void installing_a_snapshot_produces_an_equal_database(@TempDir Path directory) throws IOException {
         try (LocalMember one = new LocalMember(directory.resolve("one"), log);
                 LocalMember other = new LocalMember(directory.resolve("other"), log)) {
             one.migrate(
@@ -85,7 +85,7 @@ class SqlStateMachineTest {
     }
 
     @Test
-    void equal_databases_have_equal_digests_and_a_changed_bit_shows(@TempDir Path directory) throws Exception {
+    void equal_databases_have_equal_digests_and_a_changed_value_changes_them(@TempDir Path directory) throws Exception {
         try (LocalMember one = new LocalMember(directory.resolve("one"), log);
                 LocalMember other = new LocalMember(directory.resolve("other"), log)) {
             one.migrate("1", ACCOUNTS);
@@ -100,7 +100,7 @@ class SqlStateMachineTest {
         }
     }
 
-    /** What a member says of its state at some slots. */
+    /** Returns a member's state digests for several slots. */
     private static Set<Long> digests(LocalMember member) {
         return LongStream.range(0, 20)
                 .mapToObj(slot -> member.machine()

@@ -4,11 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
 
-/** SQL as people write it is cut where SQLite cuts it. */
+/** Scripts are split into statements at the same positions as in SQLite. */
 class SqlTextTest {
 
     @Test
-    void a_script_is_cut_at_the_semicolons_that_end_statements() {
+    void a_script_is_split_only_at_semicolons_that_end_statements() {
         assertThat(
                         SqlText.statements(
                                 "\uFEFF CREATE TABLE \"a;b\"(c TEXT DEFAULT ';''' /* ; */); -- one; two\r\n;;DROP TABLE [x;y] ;"))
@@ -18,7 +18,7 @@ class SqlTextTest {
     }
 
     @Test
-    void letter_case_comments_and_blanks_do_not_make_another_statement() {
+    void case_comments_and_whitespace_do_not_affect_how_a_statement_is_recognized() {
         assertThat(SqlText.statements("Select  1 -- why\n + 'a''b'").get(0).normal())
                 .isEqualTo(SqlText.statements("Select 1+'a''b';").get(0).normal());
         assertThat(SqlText.statements("/**/ sElEcT 1").get(0).verb()).isEqualTo("SELECT");
@@ -26,7 +26,7 @@ class SqlTextTest {
     }
 
     @Test
-    void what_is_not_closed_goes_to_the_end() {
+    void an_unterminated_quote_extends_to_the_end_of_the_script() {
         assertThat(SqlText.statements("SELECT 'a; b").get(0).tokens()).hasSize(2);
         assertThat(SqlText.statements("SELECT [a; b").get(0).tokens()).hasSize(2);
         assertThat(SqlText.statements("SELECT \"").get(0).tokens()).hasSize(2);

@@ -13,13 +13,13 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A member needs no temporary directory of the system. */
+/** A member does not need the system's temporary directory. */
 class TemporaryFilesTest {
     private static final Path OPEN_FILES = Path.of("/proc/self/fd");
 
     private final List<List<Request>> log = new ArrayList<>();
 
-    /** SQLite unlinks its temporary files as soon as they are open. */
+    /** Finds SQLite's temporary files by their descriptors, because SQLite unlinks them right after opening them. */
     private static List<Path> temporaryFiles() {
         List<Path> files = new ArrayList<>();
         try (DirectoryStream<Path> descriptors = Files.newDirectoryStream(OPEN_FILES)) {
@@ -38,7 +38,7 @@ class TemporaryFilesTest {
     private static Path target(Path descriptor) {
         try {
             return Files.readSymbolicLink(descriptor);
-        } catch (IOException e) { // another thread has closed it
+        } catch (IOException e) { // Another thread has closed the descriptor.
             return descriptor;
         }
     }

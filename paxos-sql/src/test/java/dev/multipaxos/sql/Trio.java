@@ -44,12 +44,17 @@ final class Trio implements AutoCloseable {
         return members.get(id - 1);
     }
 
-    /** Waits until all may vote: a founder that leaves before is waited for, though commands are executed. */
+    /**
+     * Waits until bootstrap is complete on all members. If an initial member stops earlier, the others wait for it,
+     * even if commands have already been applied.
+     */
     void awaitFounded() {
         long begunNanos = System.nanoTime();
         for (SqlDatabase member : members) {
             while (!member.node().status().membership().awaitedFounders().isEmpty()) {
-                assertThat(System.nanoTime() - begunNanos).as("waited too long").isLessThan(LONG.toNanos());
+                assertThat(System.nanoTime() - begunNanos)
+                        .as("time spent waiting for bootstrap")
+                        .isLessThan(LONG.toNanos());
                 LockSupport.parkNanos(1_000_000);
             }
         }

@@ -22,13 +22,16 @@ import java.util.Base64;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
-/** Signs certificates, of any kind and at once, as Java itself offers no way to: RFC 5280, section 4.1. */
+/**
+ * A certificate authority for tests. Java has no API that issues certificates, so this class encodes them according to
+ * RFC 5280, section 4.1.
+ */
 final class Authority {
 
     /** A certificate and its key. */
     record Signed(PrivateKey key, X509Certificate certificate) {
 
-        /** Writes both, and the authorities' certificates, into a directory, which is made. */
+        /** Writes the certificate, the key and the trusted CA certificates to a directory, creating it if necessary. */
         Tls files(Path directory, Authority... believed) throws IOException {
             Files.createDirectories(directory);
             StringBuilder authorities = new StringBuilder();
@@ -69,7 +72,7 @@ final class Authority {
         return new Authority(subject, keys("EC", 256), this, Instant.now().plus(LONG));
     }
 
-    /** {@return the other authority, with its name and key, in a certificate from this one} */
+    /** {@return the other authority with the same name and key, cross-signed by this authority} */
     Authority certify(Authority other, Instant until) {
         return new Authority(other.name, other.keys, this, until);
     }
@@ -79,12 +82,12 @@ final class Authority {
         return sign(keys("EC", 256), Instant.now().plus(LONG), uris);
     }
 
-    /** {@return a certificate that began to be valid a year ago} */
+    /** {@return a certificate that is valid from a year ago until the given time} */
     Signed sign(Instant until, String... uris) {
         return sign(keys("EC", 256), until, uris);
     }
 
-    /** {@return a certificate with a common name of the caller's choice} */
+    /** {@return a certificate with the given common name} */
     Signed signAs(String subject, String... uris) {
         KeyPair own = keys("EC", 256);
         Instant now = Instant.now();

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** A client changes the members, against members that say what the test wants. */
+/** Tests membership changes from a client, against members with scripted responses. */
 @Timeout(90)
 @Tag("long")
 class ClientChangeTest extends LeakChecked {
@@ -69,12 +69,12 @@ class ClientChangeTest extends LeakChecked {
     }
 
     @Test
-    void a_change_is_asked_of_the_leader_and_followed_to_its_end() throws Exception {
+    void a_change_is_sent_to_the_leader_and_its_progress_is_tracked_until_it_completes() throws Exception {
         cluster.lead(2);
         cluster.desk = wish -> waiting(wish, 4, 0, "node 4 does not answer");
         try (PaxosClient<String, String> client = client(1)) {
             MembershipChange change = client.members().replace(3, 4);
-            cluster.await("why it waits", () -> change.progress().node() == 4);
+            cluster.await("the reason for the delay", () -> change.progress().node() == 4);
             assertThat(change.progress())
                     .isEqualTo(new MembershipChange.Progress(Stage.WAITING, 4, 0, "node 4 does not answer"));
             cluster.desk = wish -> waiting(wish, 4, 300, "it lags");
@@ -85,7 +85,7 @@ class ClientChangeTest extends LeakChecked {
             cluster.desk = wish -> inLog(wish, true, false);
             await(change, Stage.GOVERNS);
             assertThat(change.future()).isNotDone();
-            cluster.lead(3); // which goes on with it
+            cluster.lead(3); // The new leader continues the change.
             cluster.desk = wish -> inLog(wish, true, true);
             await(change, Stage.SETTLED);
             cluster.change(change.id(), 1, 2, 4);
@@ -98,7 +98,7 @@ class ClientChangeTest extends LeakChecked {
     }
 
     @Test
-    void what_took_effect_long_ago_is_not_asked_for_again() throws Exception {
+    void a_change_that_completed_earlier_is_not_requested_again() throws Exception {
         cluster.change(77, 1, 2, 4);
         cluster.change(78, 1, 2);
         try (PaxosClient<String, String> client = client(1)) {
@@ -110,14 +110,14 @@ class ClientChangeTest extends LeakChecked {
     }
 
     @Test
-    void what_is_not_in_the_log_ends_with_its_reason_and_what_may_be_does_not() throws Exception {
+    void a_failed_change_reports_an_unknown_outcome_only_if_it_may_be_in_the_log() throws Exception {
         cluster.desk = wish -> wish.added().contains(4)
                 ? wish.withdrawn()
                         ? new WishProgress(wish.change(), 0, 0, "it was withdrawn", true)
                         : waiting(wish, 4, 0, "node 4 does not answer")
                 : wish.added().contains(5)
                         ? waiting(wish, 0, 0, "")
-                        : null; // whatever the leader makes of the others, nobody hears
+                        : null; // The leader does not respond to other changes.
         try (PaxosClient<String, String> client = client(1)) {
             Members members = client.members().withDeadline(Duration.ofSeconds(1));
             MembershipChange late = members.add(4);
@@ -146,7 +146,7 @@ class ClientChangeTest extends LeakChecked {
     }
 
     @Test
-    void an_earlier_version_is_not_asked_and_named() throws Exception {
+    void a_change_is_not_sent_to_an_older_member_and_the_error_names_that_member() throws Exception {
         cluster.members.values().forEach(member -> member.levels = Levels.NONE);
         try (PaxosClient<String, String> client = client(1)) {
             assertThat(failure(
@@ -159,7 +159,7 @@ class ClientChangeTest extends LeakChecked {
     }
 
     @Test
-    void a_change_ends_with_its_client() throws Exception {
+    void closing_the_client_fails_its_pending_change() throws Exception {
         MembershipChange change;
         try (PaxosClient<String, String> client = client(1)) {
             change = client.members().add(4);
@@ -168,7 +168,7 @@ class ClientChangeTest extends LeakChecked {
     }
 
     @Test
-    void any_member_tells_who_the_members_are() throws Exception {
+    void a_follower_can_list_the_members() throws Exception {
         cluster.lead(2);
         cluster.change(77, 1, 2);
         try (PaxosClient<String, String> client = client(1)) {
@@ -178,13 +178,13 @@ class ClientChangeTest extends LeakChecked {
         }
     }
 
-    /** It hears of them from a leader that never changes, until that is gone, too. */
+    /** The leader stays the same until it stops, so the client learns of the new members only from its notification. */
     @Test
-    void a_client_whose_servers_were_all_replaced_finds_the_others() throws Exception {
+    void a_client_finds_the_new_members_after_all_its_servers_were_replaced() throws Exception {
         try (PaxosClient<String, String> client = client(1)) {
             assertThat(client.propose("a").get()).isEqualTo("a#1");
             cluster.change(77, 1, 4);
-            assertThat(client.propose("b").get()).isEqualTo("b#2"); // behind the news
+            assertThat(client.propose("b").get()).isEqualTo("b#2"); // This result arrives after the notification.
             cluster.lead(4);
             cluster.member(1).transport.close();
             assertThat(client.propose("c").get()).isEqualTo("c#3");

@@ -99,7 +99,7 @@ class ClientRetryTest {
 
     @ParameterizedTest
     @EnumSource
-    void a_silent_leader_gets_at_most_16_retry_intervals_and_one_after_a_success(Kind kind) {
+    void the_timeout_for_a_silent_leader_grows_to_at_most_16_retry_intervals_and_resets_on_success(Kind kind) {
         try (SteppedClient client = new SteppedClient(kind)) {
             client.execute("opens the session");
             client.cluster.responds = false;
@@ -148,7 +148,7 @@ class ClientRetryTest {
 
     @ParameterizedTest
     @EnumSource
-    void a_command_whose_responses_alone_are_lost_is_resent_at_most_16_retry_intervals_apart(Kind kind) {
+    void a_command_whose_responses_are_lost_is_resent_at_most_16_retry_intervals_apart(Kind kind) {
         try (SteppedClient client = new SteppedClient(kind)) {
             client.execute("opens the session");
             client.cluster.responds = false;
@@ -210,7 +210,7 @@ class ClientRetryTest {
     }
 
     @Test
-    void a_watch_that_was_idle_for_long_leaves_a_hung_member_as_promptly_as_a_new_one() {
+    void a_long_idle_watch_leaves_a_hung_member_as_promptly_as_a_new_watch() {
         try (SteppedClient client = new SteppedClient(Kind.PAXOS_CLIENT)) {
             List<Object> seen = new ArrayList<>();
             ClientWatch<Object> watch = client.watch(seen::add);

@@ -29,7 +29,7 @@ class ClientSessionEndTest {
     private static final String COMMAND = "command";
     private static final Duration DEADLINE = ofSeconds(30);
 
-    /** How far the command is when the session ends. */
+    /** The state of the command when the session ends. */
     enum Flight {
         /** No member is reachable. */
         QUEUED,
@@ -173,7 +173,7 @@ class ClientSessionEndTest {
             heal(client);
 
             assertTruthful(client, call);
-            if (flight != Flight.REFUSED) { // There the deadline may pass while a refusal is in flight.
+            if (flight != Flight.REFUSED) { // In that state the deadline may pass while a refusal is in flight.
                 assertThat(failure(call).mayHaveBeenApplied()).isEqualTo(flight.wasProposed());
             }
             assertThat(client.cluster.executions(COMMAND)).isEqualTo(flight.wasProposed() ? 1 : 0);

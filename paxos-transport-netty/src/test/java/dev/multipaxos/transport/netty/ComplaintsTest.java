@@ -79,7 +79,7 @@ class ComplaintsTest {
     }
 
     @Test
-    void a_kind_of_trouble_costs_a_line_a_minute_that_says_how_often_it_came() {
+    void repeated_warnings_are_summarized_once_a_minute_with_their_count() {
         for (int port = 1; port <= 1_000; port++) {
             probe(port);
         }
@@ -99,13 +99,13 @@ class ComplaintsTest {
 
         aMinutePasses();
         assertThat(log.lines).as("after a quiet minute").hasSize(3);
-        assertThat(later).as("nothing is left to do").isEmpty();
+        assertThat(later).as("scheduled tasks").isEmpty();
         probe(3_000);
         assertThat(log.lines).hasSize(4).last().isEqualTo("10.0.0.9:3000 announced a frame of 3000 bytes");
     }
 
     @Test
-    void a_refusal_is_said_for_each_host_and_reason_though_the_port_is_another_one_each_time() {
+    void a_refusal_is_logged_once_per_host_and_reason_regardless_of_the_port() {
         for (int port = 50_001; port < 50_100; port++) {
             for (String host : List.of("10.0.0.2:", "10.0.0.3:")) {
                 String remote = host + port;
@@ -122,7 +122,7 @@ class ComplaintsTest {
     }
 
     @Test
-    void whoever_says_something_else_each_time_cannot_fill_the_log_either() {
+    void refusals_with_ever_changing_reasons_cannot_flood_the_log() {
         for (int i = 0; i < 10_000; i++) {
             complaints.refusal("10.0.0.9:7", "closes its connection", "reason " + i, this::inAMinute);
         }

@@ -13,13 +13,13 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Who counts as silent, on a clock of the test's own. */
-@SuppressWarnings("FutureReturnValueIgnored") // nothing in here waits
+/** Tests the detection of unresponsive peers, with a manual clock. */
+@SuppressWarnings("FutureReturnValueIgnored") // All operations on the embedded channel are synchronous.
 class ConnectionTest {
 
     private static final Duration PING = Duration.ofSeconds(5);
 
-    /** A socket that takes only so much. */
+    /** A socket that accepts only a given number of bytes. */
     private static final class Socket extends EmbeddedChannel {
         private long takes;
 
@@ -38,7 +38,7 @@ class ConnectionTest {
         }
     }
 
-    /** A dialler that is admitted by whatever comes first. */
+    /** An outbound connection that accepts any handshake. */
     private static final class Dialler extends Connection {
 
         Dialler() {
@@ -95,7 +95,7 @@ class ConnectionTest {
     }
 
     @Test
-    void who_answers_is_there() {
+    void a_peer_that_responds_to_pings_stays_connected() {
         for (int i = 0; i < 100; i++) {
             socket.take(1_000);
             pass(PING);
@@ -105,7 +105,7 @@ class ConnectionTest {
     }
 
     @Test
-    void who_reads_slowly_what_waits_is_there_though_it_cannot_have_read_a_ping() {
+    void a_peer_that_slowly_drains_the_write_queue_stays_connected_without_responding_to_pings() {
         send(100_000_000);
         for (int i = 0; i < 100; i++) {
             socket.take(1_000);
@@ -115,14 +115,14 @@ class ConnectionTest {
     }
 
     @Test
-    void a_pause_of_this_process_is_no_silence_of_the_other() {
+    void a_pause_of_the_local_process_does_not_time_out_the_peer() {
         hear(Frame.PONG);
         pass(PING.multipliedBy(100));
         assertThat(socket.isOpen()).isTrue();
     }
 
     @Test
-    void who_takes_no_more_of_what_waits_is_gone() {
+    void a_peer_that_stops_draining_the_write_queue_is_disconnected() {
         send(100_000_000);
         socket.take(1_000_000);
         for (int i = 0; i < 5; i++) {
@@ -132,7 +132,7 @@ class ConnectionTest {
     }
 
     @Test
-    void that_the_socket_takes_a_little_says_nothing_of_the_other_side() {
+    void small_writes_that_fit_into_the_socket_buffer_do_not_keep_a_silent_peer_connected() {
         for (int i = 0; i < 5; i++) {
             send(100);
             socket.take(10_000);

@@ -39,12 +39,12 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Members that agree because they share one memory: what a client sees of a cluster, with everything that can go wrong between
- * them. A command is a text; it is written down when it is executed, and its answer is the text and how many there were.
+ * A fake cluster whose members share their state in memory and can misbehave towards a client. A command is a string.
+ * It is recorded when it is executed, and its result is the string followed by the number of commands executed so far.
  */
 final class FakeCluster implements AutoCloseable {
 
-    /** What a member does with the answers that it owes. */
+    /** How a member responds to requests. */
     enum Manner {
         ANSWERS,
         EXECUTES_IN_SILENCE,
@@ -72,7 +72,7 @@ final class FakeCluster implements AutoCloseable {
     int opened;
     Register register = Register.founded(Configuration.majority(1, 2, 3));
     final List<Wish> wishes = new ArrayList<>();
-    /** What the leader makes of a wish; null: it says nothing. */
+    /** Computes the leader's response to a membership change request. Null means that the leader does not respond. */
     volatile Function<Wish, @Nullable WishProgress> desk = wish -> null;
 
     FakeCluster(int size) throws IOException {
@@ -89,12 +89,12 @@ final class FakeCluster implements AutoCloseable {
         return Objects.requireNonNull(members.get(id));
     }
 
-    /** Waits until something holds; every frame is a reason to look again. */
+    /** Waits until a condition holds, and checks it again after every frame. */
     synchronized void await(String what, BooleanSupplier condition) throws InterruptedException {
         long end = System.nanoTime() + WAIT_NANOS_MAX;
         while (!condition.getAsBoolean()) {
             if (System.nanoTime() - end > 0) {
-                throw new AssertionError("waited in vain for " + what + "; executed so far: " + executed);
+                throw new AssertionError("timed out waiting for " + what + "; executed so far: " + executed);
             }
             wait(10);
         }
@@ -105,7 +105,7 @@ final class FakeCluster implements AutoCloseable {
         notifyAll();
     }
 
-    /** Makes a member lead and has all of them say so. */
+    /** Makes a member the leader. All members announce this to their clients. */
     synchronized void announce(int id) {
         leader = id;
         for (Member member : members.values()) {
@@ -115,7 +115,7 @@ final class FakeCluster implements AutoCloseable {
         }
     }
 
-    /** The log says something new of the members, and all who serve clients tell them. */
+    /** Applies a membership change. All members notify their clients. */
     synchronized void change(long id, Integer... nodes) {
         List<Voter> voters = Stream.of(nodes).map(node -> new Voter(node, node)).toList();
         Value.Reconfigure change = new Value.Reconfigure(
@@ -129,7 +129,7 @@ final class FakeCluster implements AutoCloseable {
 
     void restart(int id) throws IOException {
         Member old = member(id);
-        old.transport.close(); // without the monitor, which its threads want
+        old.transport.close(); // Close it without holding the monitor, which the transport's threads need.
         Member restarted = new Member(id, old.port);
         synchronized (this) {
             members.put(id, restarted);
@@ -153,7 +153,6 @@ final class FakeCluster implements AutoCloseable {
         members.values().forEach(member -> member.transport.close());
     }
 
-    /** One member. */
     final class Member implements Receiver {
         final int id;
         final int port;
@@ -205,7 +204,8 @@ final class FakeCluster implements AutoCloseable {
                 }
                 try {
                     ClientMessage message = ClientCodec.decode(frame);
-                    frames += message instanceof ClientMessage.Describe ? 0 : 1; // each connection begins with that
+                    // Every connection starts with a Describe request.
+                    frames += message instanceof ClientMessage.Describe ? 0 : 1;
                     take(connection, message);
                 } catch (WireException e) {
                     throw new IllegalStateException(e);

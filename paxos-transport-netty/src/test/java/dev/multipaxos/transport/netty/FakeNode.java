@@ -13,14 +13,14 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 
 /**
- * A node that greets with its number, admits whoever greets with a number (0 is a client), and writes everything down. Waiting
- * is done on its monitor, which every event notifies.
+ * A fake node that sends its id as the handshake, accepts any peer that does the same (0 means a client), and records
+ * all events. Tests wait on its monitor, which every event notifies.
  */
 final class FakeNode implements Receiver, AutoCloseable {
 
     private static final long WAIT_NANOS_MAX = 20_000_000_000L;
 
-    /** Something that happened. */
+    /** A recorded callback from the transport. */
     record Event(String what, long who, Bytes frame) {}
 
     final int id;
@@ -81,17 +81,17 @@ final class FakeNode implements Receiver, AutoCloseable {
         while (!condition.getAsBoolean()) {
             long left = deadline - System.nanoTime();
             assertThat(left)
-                    .as("waited in vain for %s; so far: %s", what, events)
+                    .as("timed out waiting for %s; events so far: %s", what, events)
                     .isPositive();
             try {
-                wait(Math.min(left / 1_000_000 + 1, 20)); // the condition may look at other things than events
+                wait(Math.min(left / 1_000_000 + 1, 20)); // Poll, because the condition may depend on more than events.
             } catch (InterruptedException e) {
                 throw new AssertionError(e);
             }
         }
     }
 
-    /** {@return whether a text was logged, by any node} */
+    /** {@return whether any node has logged a line that contains the text} */
     boolean log(String text) {
         return LeakChecked.LOG.stream().anyMatch(e -> e.getFormattedMessage().contains(text));
     }

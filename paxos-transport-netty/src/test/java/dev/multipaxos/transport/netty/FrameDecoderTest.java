@@ -10,7 +10,7 @@ import io.netty.channel.embedded.EmbeddedChannel;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Frames at the borders of what is allowed, and cut anywhere. */
+/** Tests frames at the size limit and frames that arrive in fragments. */
 class FrameDecoderTest {
     private static final int BODY_BYTES_MAX = 50;
 
@@ -27,7 +27,7 @@ class FrameDecoderTest {
     }
 
     @Test
-    void two_frames_that_come_byte_by_byte_are_two_frames() {
+    void frames_that_arrive_byte_by_byte_are_decoded() {
         for (int bytes : new int[] {0, BODY_BYTES_MAX}) {
             ByteBuf frame = frame(bytes);
             while (frame.readableBytes() > 1) {
@@ -39,12 +39,12 @@ class FrameDecoderTest {
     }
 
     @Test
-    void one_byte_too_many_is_refused_with_both_numbers() {
+    void a_frame_one_byte_over_the_limit_is_refused_with_its_size_and_the_limit() {
         assertThatThrownBy(() -> channel.writeInbound(frame(BODY_BYTES_MAX + 1)))
                 .hasStackTraceContaining("announced a frame of " + (BODY_BYTES_MAX + 1) + " bytes, " + BODY_BYTES_MAX
                         + " are allowed here");
         assertThat(channel.writeInbound(frame(1)))
-                .as("whatever follows is passed over")
+                .as("input after the error is discarded")
                 .isFalse();
     }
 }

@@ -24,19 +24,19 @@ import java.util.zip.CRC32C;
 import org.junit.jupiter.api.Test;
 
 /**
- * Where {@code bin/nightly fuzz} hands bytes to what this module reads: the stream of a connection, addresses, and the
- * names in certificates. Each build does the same with the seeds, and with what was found before.
+ * The target of {@code bin/nightly fuzz} for this module's parsers: frames, addresses and names in certificates. Every
+ * build also runs it on the seeds and on earlier findings.
  */
 public final class FuzzedInputTest {
 
-    /** What was found; a file for each. */
+    /** The inputs that the fuzzer has found, one per file. */
     private static final Path FOUND = Path.of("src", "test", "resources", "fuzz");
 
     private static final int BODY_BYTES_MAX = 1024;
 
     FuzzedInputTest() {}
 
-    /** Called by the fuzzer before it begins, with the directory where it looks for seeds. */
+    /** Called before fuzzing starts, with the directory from which the fuzzer reads its seeds. */
     public static void fuzzerInitialize(String[] arguments) throws Exception {
         int seed = 0;
         for (byte[] bytes : seeds()) {
@@ -44,14 +44,14 @@ public final class FuzzedInputTest {
         }
     }
 
-    /** Called by the fuzzer, again and again. */
+    /** Called by the fuzzer for each input. */
     public static void fuzzerTestOneInput(byte[] bytes) {
         checkFrames(bytes);
         checkAddress(new String(bytes, StandardCharsets.UTF_8));
         checkCertificate(bytes);
     }
 
-    /** However the stream is cut, the same frames come out of it, and the same complaint. */
+    /** Checks that the decoded frames and the error do not depend on how the stream is fragmented. */
     private static void checkFrames(byte[] stream) {
         List<Object> whole = decoded(stream, Math.max(1, stream.length));
         assertThat(decoded(stream, 3)).isEqualTo(whole);
@@ -104,7 +104,7 @@ public final class FuzzedInputTest {
             certificate = (X509Certificate)
                     CertificateFactory.getInstance("X.509").generateCertificate(new ByteArrayInputStream(bytes));
         } catch (CertificateException e) {
-            return; // Java's own, and not ours to judge
+            return; // The JDK's parser is not under test.
         }
         CertificateNames.of(certificate, "shop");
         try {
@@ -139,7 +139,7 @@ public final class FuzzedInputTest {
     }
 
     @Test
-    void seeds_and_what_was_found_are_read_or_refused() throws Exception {
+    void seeds_and_earlier_findings_are_parsed_or_rejected_cleanly() throws Exception {
         seeds().forEach(FuzzedInputTest::fuzzerTestOneInput);
     }
 }

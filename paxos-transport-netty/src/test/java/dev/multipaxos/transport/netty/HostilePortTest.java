@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** What arrives from programs that are no nodes, and from nodes that misbehave. */
+/** Tests input from programs that are not nodes and from misbehaving nodes. */
 @Timeout(60)
 @Tag("long")
 class HostilePortTest extends LeakChecked {
@@ -61,7 +61,7 @@ class HostilePortTest extends LeakChecked {
             assertThat(raw.isClosed()).isTrue();
         }
         assertThat(logged(Level.WARN, complaint))
-                .as("no complaint '%s' in %s", complaint, LOG)
+                .as("expected the warning '%s' in %s", complaint, LOG)
                 .isTrue();
         assertThat(node.frames).isZero();
     }
@@ -75,7 +75,7 @@ class HostilePortTest extends LeakChecked {
     }
 
     @Test
-    void an_http_request_is_told_from_a_node() throws IOException {
+    void an_http_request_is_refused_as_a_possible_other_protocol() throws IOException {
         closesOn(
                 "GET / HTTP/1.1\r\nHost: here\r\n\r\n".getBytes(StandardCharsets.US_ASCII),
                 "announced a frame of 1195725851 bytes, 65536 are allowed here: its limits differ, or it speaks"
@@ -98,20 +98,20 @@ class HostilePortTest extends LeakChecked {
     }
 
     @Test
-    void data_and_pings_before_the_greeting_are_refused() throws IOException {
+    void data_and_pings_before_the_handshake_are_refused() throws IOException {
         closesOn(RawSocket.frame(Frame.DATA, "me first"), "sent data before its greeting was answered");
         closesOn(RawSocket.frame(Frame.PING, ""), "sent a ping before its greeting");
     }
 
     @Test
-    void a_reason_cannot_forge_lines_of_the_log() throws IOException {
+    void control_characters_in_a_refusal_reason_cannot_forge_log_lines() throws IOException {
         closesOn(
                 RawSocket.frame(Frame.REFUSED, "bye\r\n12:00:00 ERROR \u001b[31mthe disk is lost\u2028"),
                 "closes its connection: bye??12:00:00 ERROR ?[31mthe disk is lost?");
     }
 
     @Test
-    void a_damaged_frame_is_refused() throws IOException {
+    void a_corrupt_frame_is_refused() throws IOException {
         byte[] frame = RawSocket.frame(Frame.HELLO, "0");
         for (int i = 4; i < frame.length; i++) {
             byte[] damaged = frame.clone();
@@ -119,7 +119,7 @@ class HostilePortTest extends LeakChecked {
             closesOn(damaged, "damaged on the way");
             node.close();
             LOG.clear();
-            node = FakeNode.started(1); // one that has not complained of this yet
+            node = FakeNode.started(1); // A new node does not suppress the repeated warning.
         }
     }
 
@@ -129,7 +129,7 @@ class HostilePortTest extends LeakChecked {
         for (int i = 0; i < 50; i++) {
             byte[] junk = new byte[1 + random.nextInt(2_000)];
             random.nextBytes(junk);
-            junk[0] |= 1; // a length over the limit, so that it need not wait for the deadline
+            junk[0] |= 1; // A length over the limit avoids waiting for the handshake timeout.
             if (junk.length < 4) {
                 continue;
             }
@@ -142,7 +142,7 @@ class HostilePortTest extends LeakChecked {
     }
 
     @Test
-    void each_kind_of_probe_costs_one_line_and_a_port_scan_none() throws IOException {
+    void each_kind_of_probe_is_logged_once_and_a_port_scan_is_not_logged() throws IOException {
         byte[] http = "GET /metrics HTTP/1.1\r\nHost: here\r\n\r\n".getBytes(StandardCharsets.US_ASCII);
         byte[] tls = bytes(0x16, 3, 1, 2, 0, 1, 0, 1, 0xfc, 3, 3);
         try (FakeNode probed = FakeNode.started(2, SHORT, FRAME_MAX)) {
@@ -165,7 +165,7 @@ class HostilePortTest extends LeakChecked {
     }
 
     @Test
-    void silence_and_a_trickle_meet_the_deadline() throws IOException {
+    void a_missing_or_incomplete_handshake_times_out() throws IOException {
         try (FakeNode quick = FakeNode.started(2, SHORT, FRAME_MAX);
                 RawSocket silent = RawSocket.dial(quick);
                 RawSocket trickle = RawSocket.dial(quick);
@@ -190,12 +190,12 @@ class HostilePortTest extends LeakChecked {
             quick.connectTo(other);
             assertThat(raw.isClosed()).isTrue();
             assertThat(logged(Level.WARN, "has been silent for 1200 ms")).isTrue();
-            assertThat(quick.happened("disconnected", 3)).isFalse(); // pings keep it alive
+            assertThat(quick.happened("disconnected", 3)).isFalse(); // Pings keep this connection alive.
         }
     }
 
     @Test
-    void claims_of_huge_frames_cost_no_memory() throws IOException {
+    void announcing_a_huge_frame_does_not_allocate_memory_for_it() throws IOException {
         long before = usedBytes();
         List<RawSocket> admitted = new ArrayList<>();
         for (int i = 0; i < 1_000; i++) {
@@ -204,7 +204,7 @@ class HostilePortTest extends LeakChecked {
                 assertThat(raw.isClosed()).isTrue();
             }
         }
-        for (int i = 0; i < 100; i++) { // a length that is allowed, and then nothing
+        for (int i = 0; i < 100; i++) { // Each client announces a valid length and then stops sending.
             RawSocket raw = RawSocket.admitted(node, 0);
             raw.send(bytes(0x00, 0x3f, 0xff, 0xff, 1, 2, 3));
             admitted.add(raw);
@@ -223,7 +223,7 @@ class HostilePortTest extends LeakChecked {
     }
 
     @Test
-    void an_oversized_frame_of_an_admitted_client_is_named_to_it() throws IOException {
+    void a_client_that_sends_an_oversized_frame_receives_the_size_and_the_limit() throws IOException {
         try (RawSocket raw = RawSocket.admitted(node, 0)) {
             raw.send(bytes(0x7f, 0xff, 0xff, 0xff));
             Frame last = raw.readFrame();
@@ -235,7 +235,7 @@ class HostilePortTest extends LeakChecked {
     }
 
     @Test
-    void greeting_twice_is_refused() throws IOException {
+    void a_second_handshake_is_refused() throws IOException {
         try (RawSocket raw = RawSocket.admitted(node, 0)) {
             raw.send(RawSocket.frame(Frame.HELLO, "0"));
             assertThat(raw.isClosed()).isTrue();
@@ -244,12 +244,12 @@ class HostilePortTest extends LeakChecked {
     }
 
     @Test
-    void a_greeting_larger_than_64_KiB_is_refused() throws IOException {
+    void a_handshake_larger_than_64_KiB_is_refused() throws IOException {
         closesOn(RawSocket.frame(Frame.HELLO, " ".repeat(64 * 1024 + 1)), "announced a frame of 65537 bytes");
     }
 
     @Test
-    void a_refused_greeting_is_answered_with_the_reason() throws IOException {
+    void a_refused_peer_receives_the_reason_and_logs_it_once() throws IOException {
         node.admits = any -> false;
         node.refusal = "wrong cluster: use another one";
         try (RawSocket raw = RawSocket.dial(node)) {
@@ -260,7 +260,7 @@ class HostilePortTest extends LeakChecked {
         try (FakeNode other = FakeNode.started(2, SHORT, FRAME_MAX)) {
             other.transport.connect(1, node.address());
             other.await("the reason", () -> other.log("it refuses: wrong cluster: use another one"));
-            node.await("more tries", () -> node.count("greeted", 2) >= 4);
+            node.await("more attempts", () -> node.count("greeted", 2) >= 4);
             assertThat(loggedTimes(Level.WARN, "it refuses")).isEqualTo(1);
             node.refusal = "another reason";
             other.await("the other reason", () -> other.log("it refuses: another reason"));
@@ -270,7 +270,7 @@ class HostilePortTest extends LeakChecked {
     }
 
     @Test
-    void the_dialling_side_refuses_too() throws IOException {
+    void the_connecting_side_can_also_refuse_the_handshake() throws IOException {
         try (FakeNode other = FakeNode.started(2, SHORT, FRAME_MAX)) {
             other.admits = any -> false;
             other.refusal = "storage id is new";
@@ -282,7 +282,7 @@ class HostilePortTest extends LeakChecked {
     }
 
     @Test
-    void another_node_than_the_dialled_one_is_refused() throws IOException {
+    void a_peer_with_an_unexpected_node_id_is_refused() throws IOException {
         try (FakeNode other = FakeNode.started(2, SHORT, FRAME_MAX)) {
             other.transport.connect(7, node.address());
             other.await("the reason", () -> other.log("dialled node 7, but found node 1"));
@@ -292,7 +292,7 @@ class HostilePortTest extends LeakChecked {
     }
 
     @Test
-    void a_dialled_port_that_never_answers_is_given_up_and_dialled_again() throws IOException {
+    void an_outbound_handshake_without_a_response_times_out_and_is_retried() throws IOException {
         try (ServerSocket silent = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
                 FakeNode other = FakeNode.started(2, SHORT, FRAME_MAX)) {
             other.transport.connect(5, "127.0.0.1:" + silent.getLocalPort());
@@ -307,7 +307,7 @@ class HostilePortTest extends LeakChecked {
     }
 
     @Test
-    void the_newest_connection_of_a_node_replaces_the_older() throws IOException {
+    void a_new_connection_from_a_node_replaces_its_old_connection() throws IOException {
         try (RawSocket old = RawSocket.admitted(node, 5);
                 RawSocket young = RawSocket.admitted(node, 5)) {
             assertThat(old.isClosed()).isTrue();
@@ -319,7 +319,7 @@ class HostilePortTest extends LeakChecked {
     }
 
     @Test
-    void an_exception_of_the_receiver_costs_one_connection() throws IOException {
+    void an_exception_in_the_receiver_closes_only_the_affected_connection() throws IOException {
         node.failsOn = frame -> frame.toUtf8().equals("bomb");
         try (RawSocket bomber = RawSocket.admitted(node, 5);
                 RawSocket other = RawSocket.admitted(node, 6)) {
@@ -332,7 +332,7 @@ class HostilePortTest extends LeakChecked {
     }
 
     @Test
-    void a_peer_that_stalls_costs_frames_and_never_blocks() throws IOException {
+    void sending_to_a_stalled_peer_drops_frames_instead_of_blocking() throws IOException {
         NettyOptions small = NettyOptions.defaults().withPeerOutboundBytesMax(2 << 20);
         try (ServerSocket stalled = new ServerSocket()) {
             stalled.setReceiveBufferSize(8 * 1024);
@@ -345,7 +345,7 @@ class HostilePortTest extends LeakChecked {
                     other.await("the connection", () -> other.happened("connected", 5));
                     Bytes body = Bytes.wrap(new byte[64 * 1024]);
                     int queued = 0;
-                    while (other.transport.send(5, Bytes.EMPTY, body)) { // ends: the queue is bounded
+                    while (other.transport.send(5, Bytes.EMPTY, body)) { // The loop ends because the queue is bounded.
                         other.transport.flush();
                         queued++;
                     }
@@ -353,14 +353,14 @@ class HostilePortTest extends LeakChecked {
                     for (int i = 0; i < queued; i++) {
                         assertThat(raw.readFrame().body().length()).isEqualTo(64 * 1024);
                     }
-                    other.await("room again", () -> other.transport.send(5, Bytes.EMPTY, body));
+                    other.await("space in the queue", () -> other.transport.send(5, Bytes.EMPTY, body));
                 }
             }
         }
     }
 
     @Test
-    void clients_are_counted_named_and_answered() throws IOException {
+    void client_connections_are_limited_get_unique_ids_and_receive_their_own_responses() throws IOException {
         NettyOptions two = NettyOptions.defaults().withClientConnectionsMax(2);
         try (FakeNode server = FakeNode.started(2, two, FRAME_MAX);
                 RawSocket first = RawSocket.admitted(server, 0);
@@ -394,11 +394,11 @@ class HostilePortTest extends LeakChecked {
                     .isFalse();
             assertThat(first.readFrame().body()).isEqualTo(Bytes.utf8("last words"));
             assertThatThrownBy(first::readFrame).isInstanceOf(EOFException.class);
-            server.await("the end", () -> server.count("clientClosed", ids.get(0)) == 1);
+            server.await("the connection to close", () -> server.count("clientClosed", ids.get(0)) == 1);
 
             second.hangUp();
-            server.await("the end", () -> server.count("clientClosed", ids.get(1)) == 1);
-            try (RawSocket fourth = RawSocket.admitted(server, 0)) { // there is room again
+            server.await("the connection to close", () -> server.count("clientClosed", ids.get(1)) == 1);
+            try (RawSocket fourth = RawSocket.admitted(server, 0)) { // The number of clients is below the limit again.
                 fourth.send(RawSocket.frame(Frame.DATA, "d"));
                 server.await("d", () -> server.frames == 3);
                 assertThat(server.clients()).hasSize(3).doesNotHaveDuplicates();
@@ -414,19 +414,19 @@ class HostilePortTest extends LeakChecked {
             slow.send(RawSocket.frame(Frame.HELLO, "0"));
             slow.readFrame();
             slow.send(RawSocket.frame(Frame.DATA, "tell me everything"));
-            server.await("the wish", () -> server.frames == 1);
+            server.await("the request", () -> server.frames == 1);
             long id = server.clients().get(0);
             Bytes body = Bytes.wrap(new byte[64 * 1024]);
             while (server.transport.sendToClient(id, Bytes.EMPTY, body)) {
                 server.transport.flush();
             }
-            server.await("the end", () -> server.count("clientClosed", id) == 1);
+            server.await("the connection to close", () -> server.count("clientClosed", id) == 1);
             assertThat(logged(Level.WARN, "reads too slowly")).isTrue();
         }
     }
 
     @Test
-    void frames_in_tiny_pieces_arrive_whole() throws IOException {
+    void fragmented_frames_are_reassembled() throws IOException {
         try (RawSocket raw = RawSocket.admitted(node, 5)) {
             for (byte b : RawSocket.frame(Frame.DATA, "a frame in pieces")) {
                 raw.send(b);

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.slf4j.LoggerFactory;
 
-/** Reads the log of a test, and fails it if Netty says that a buffer was lost. */
+/** Captures the log of each test, and fails the test if Netty reports a buffer leak. */
 abstract class LeakChecked {
 
     private static final List<String> LEAKS = new CopyOnWriteArrayList<>();
@@ -31,7 +31,7 @@ abstract class LeakChecked {
         }
     };
 
-    /** {@return whether something was logged that contains a text} */
+    /** {@return whether a line that contains the text was logged at the level} */
     static boolean logged(Level level, String text) {
         return loggedTimes(level, text) > 0;
     }
@@ -54,8 +54,8 @@ abstract class LeakChecked {
     }
 
     @AfterEach
-    void no_buffer_was_lost() {
-        // a lost buffer is reported when the next one is made after its collection
+    void no_buffer_has_leaked() {
+        // Netty reports a leaked buffer at the first allocation after the buffer was garbage-collected.
         for (int i = 0; i < 3; i++) {
             System.gc();
             for (int j = 0; j < 10; j++) {

@@ -7,7 +7,7 @@ import org.junit.jupiter.api.Test;
 class LoopEndTest {
 
     @Test
-    void a_thread_that_could_not_be_started_is_not_waited_for_without_end() throws InterruptedException {
+    void shutdown_does_not_wait_indefinitely_for_a_thread_that_never_started() throws InterruptedException {
         Thread never = new Thread(() -> {});
         Thread closing = new Thread(() -> new LoopEnd().await(never, never));
         closing.setDaemon(true);

@@ -48,7 +48,7 @@ final class ManualLoop extends AbstractEventExecutor implements EventLoop {
         run(() -> false, time);
     }
 
-    /** {@return the time until the condition held} Fails if that takes longer than the limit. */
+    /** Runs the loop until the condition holds and returns the elapsed time. Fails if that exceeds the limit. */
     Duration runUntil(BooleanSupplier condition, Duration limit) {
         Duration start = elapsed();
         if (!run(condition, limit)) {

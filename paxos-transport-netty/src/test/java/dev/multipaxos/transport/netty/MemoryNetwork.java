@@ -29,7 +29,7 @@ final class MemoryNetwork implements AutoCloseable {
     /** The sockets that are open. */
     final Set<MemorySocket> sockets = new LinkedHashSet<>();
 
-    /** Accepts connections, by port. Other ports refuse them. */
+    /** The listeners by port. Other ports refuse connections. */
     final Map<Integer, Function<MemorySocket, MemorySocket.Remote>> listeners = new HashMap<>();
 
     /** The time of each connection attempt. */

@@ -39,7 +39,7 @@ final class MemorySocket extends AbstractChannel {
     private boolean open = true;
     private boolean stalled;
 
-    /** Makes an accepted socket, or with null one that still has to connect. */
+    /** Creates an accepted socket, or an unconnected socket if {@code remote} is null. */
     MemorySocket(MemoryNetwork network, @Nullable Remote remote) {
         super(null);
         this.network = network;

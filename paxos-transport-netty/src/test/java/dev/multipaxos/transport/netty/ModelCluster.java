@@ -101,7 +101,7 @@ final class ModelCluster {
                 .forEach(client -> client.reply(notLeader(0)));
     }
 
-    /** The proposals that are not chosen yet are lost, as in a failover. */
+    /** Discards the proposals that are not chosen yet, as in a failover. */
     void dropProposals() {
         proposed.clear();
     }

@@ -9,12 +9,12 @@ import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Reads that any member answers go where the client has heard that there are some. */
+/** Reads that any member can serve also use the members that the client has discovered. */
 @Timeout(90)
 class NearReadsTest extends LeakChecked {
 
     @Test
-    void reads_go_to_members_that_the_client_was_only_told_of() throws Exception {
+    void a_quorum_read_uses_discovered_members_when_the_configured_server_is_down() throws Exception {
         try (FakeCluster cluster = new FakeCluster(3);
                 PaxosClient<String, String> client = PaxosClient.builder(Codec.utf8(), Codec.utf8())
                         .servers(cluster.address(1))

@@ -11,8 +11,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 class NettyOptionsTest {
 
     @Test
-    @SuppressWarnings("deprecation") // it shows that the builder still works
-    void each_option_is_changed_by_a_method_of_its_own() {
+    @SuppressWarnings("deprecation") // The test checks that the deprecated builder still works.
+    void each_option_has_its_own_with_method() {
         assertThat(NettyOptions.defaults()
                         .withHandshakeDeadline(Duration.ofSeconds(1))
                         .withPingInterval(Duration.ofSeconds(2))
@@ -54,8 +54,8 @@ class NettyOptionsTest {
     }
 
     @Test
-    @SuppressWarnings("deprecation") // it shows that the builder still works
-    void everything_wrong_is_said_at_once() {
+    @SuppressWarnings("deprecation") // The test checks that the deprecated builder still works.
+    void all_invalid_options_are_reported_in_one_exception() {
         NettyOptions.Builder bad = NettyOptions.builder()
                 .handshakeDeadline(Duration.ZERO)
                 .pingInterval(Duration.ofHours(2))
@@ -84,7 +84,7 @@ class NettyOptionsTest {
         "[::1]:7001, ::1, 7001",
         "localhost:0, localhost, 0"
     })
-    void addresses_are_host_and_port(String text, String host, int port) {
+    void a_valid_address_is_parsed_into_host_and_port(String text, String host, int port) {
         HostPort parsed = HostPort.parse(text);
         assertThat(parsed).isEqualTo(new HostPort(host, port));
         assertThat(parsed).hasToString(text);
@@ -104,7 +104,7 @@ class NettyOptionsTest {
         "a b:7001, has no valid host",
         "[::1:7001, has an IPv6 address without brackets"
     })
-    void anything_else_is_refused_with_the_reason(String text, String reason) {
+    void an_invalid_address_is_refused_with_the_reason(String text, String reason) {
         assertThatThrownBy(() -> HostPort.parse(text))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("'" + text + "' " + reason)
@@ -112,7 +112,7 @@ class NettyOptionsTest {
     }
 
     @Test
-    void port_0_cannot_be_dialled() {
+    void port_0_is_not_a_valid_remote_address() {
         assertThatThrownBy(() -> HostPort.parseRemote("localhost:0")).hasMessageContaining("cannot be dialled");
     }
 }
