@@ -16,7 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The bound that is made of chrony's report. {@code cat} stands in for {@code chronyc}. */
+/** Tests the clock error bound that is derived from chrony's report. {@code cat} stands in for {@code chronyc}. */
 @DisabledOnOs(OS.WINDOWS)
 class ChronyTest {
 
@@ -44,7 +44,7 @@ class ChronyTest {
     }
 
     @Test
-    void the_bound_is_that_of_the_report_and_grows_with_time_and_with_steps() throws IOException {
+    void the_bound_starts_at_the_reported_error_and_grows_with_time_and_clock_steps() throws IOException {
         Chrony clock = chrony(REPORT);
         assertThat(bound(clock)).isBetween(Duration.ofNanos(3_500_000), Duration.ofNanos(3_500_001));
         nanos = 500_000_000;
@@ -54,13 +54,13 @@ class ChronyTest {
     }
 
     @Test
-    void a_clock_whose_chrony_has_gone_refuses_at_last_and_recovers_with_it() throws IOException {
+    void the_clock_eventually_fails_while_chrony_is_down_and_recovers_when_it_returns() throws IOException {
         Chrony clock = chrony(REPORT);
         Files.writeString(directory.resolve("report"), "506 Cannot talk to daemon");
         nanos = Duration.ofHours(3).toNanos();
         Servers.await("a refusal with its cause", () -> told(clock).contains("506 Cannot talk to daemon"));
         Files.writeString(directory.resolve("report"), REPORT);
-        Servers.await("the time", () -> {
+        Servers.await("the clock recovers", () -> {
             long later = nanos + 1_000_000_000;
             nanos = later;
             return told(clock).isEmpty();
@@ -88,7 +88,7 @@ class ChronyTest {
         assertThat(bound(clock).toMillis()).isEqualTo(1_003);
         step = step.plusSeconds(leap);
         assertThat(bound(clock).toMillis())
-                .as("the step is the leap, and counts once")
+                .as("the step is the leap second and counts only once")
                 .isEqualTo(1_003);
 
         Files.writeString(directory.resolve("report"), REPORT);
@@ -120,7 +120,7 @@ class ChronyTest {
     }
 
     @Test
-    void a_chrony_that_is_missing_or_not_synchronised_is_named_at_once() {
+    void a_missing_or_unsynchronised_chrony_is_reported_at_startup() {
         assertThatThrownBy(() -> chrony(REPORT.replace("Normal", "Not synchronised")))
                 .isInstanceOf(RangesException.WrongClock.class)
                 .hasMessageContainingAll("Not synchronised", "waitsync");

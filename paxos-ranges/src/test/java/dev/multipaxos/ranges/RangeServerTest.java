@@ -21,7 +21,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Servers with files and sockets: ranges split, merge and move under load, and outlive their hosts. */
+/**
+ * Tests range servers with real files and sockets. Ranges split, merge and move under load, and survive the loss of a
+ * host.
+ */
 @Timeout(300)
 class RangeServerTest {
 
@@ -48,14 +51,14 @@ class RangeServerTest {
                     "the emptied group is removed",
                     () -> !servers.get(1).host().names().contains("ranges/2"));
             Servers.await(
-                    "nothing is held or noted",
+                    "no prepared transaction or commit decision remains",
                     () -> servers.client.status().stream()
                             .allMatch(range -> range.answers() && range.held() + range.decided() == 0));
         }
     }
 
     @Test
-    void a_client_that_slept_through_a_merge_writes_to_the_range_that_is_left() {
+    void a_client_that_missed_a_merge_writes_to_the_remaining_range() {
         try (Servers servers = new Servers(directory);
                 Ranges sleeper = servers.client().start()) {
             Table<String, Long> table = servers.numbers("t");
@@ -73,7 +76,7 @@ class RangeServerTest {
     }
 
     @Test
-    void transfers_go_on_while_hosts_restart_and_one_is_replaced() {
+    void transactions_continue_while_hosts_restart_and_one_is_replaced() {
         try (Servers servers = new Servers(directory);
                 Transfers transfers = new Transfers(servers)) {
             servers.client.split(servers.numbers("accounts"), "a5");
@@ -84,7 +87,7 @@ class RangeServerTest {
             }
             servers.start(4);
             Servers.await(
-                    "host 4 has joined, and takes a range",
+                    "host 4 has joined and accepts a range",
                     () -> servers.get(1)
                             .move(2, 3, 4)
                             .handle((moved, refusal) -> refusal == null)
@@ -100,7 +103,7 @@ class RangeServerTest {
     }
 
     @Test
-    void a_large_range_splits_by_itself_and_all_is_there_after_a_restart() {
+    void a_large_range_splits_automatically_and_keeps_all_data_across_a_restart() {
         try (Servers servers =
                 new Servers(directory, host -> RangeServer.on(host).splitBytes(1 << 20))) {
             Table<Long, String> pages = servers.client.table("pages", Codec.int64(), Codec.utf8());
@@ -130,7 +133,7 @@ class RangeServerTest {
     }
 
     @Test
-    void busy_ranges_split_and_quiet_ones_merge_but_for_a_border_that_was_asked_for() {
+    void busy_ranges_split_and_idle_ranges_merge_except_at_a_manual_split_point() {
         try (Servers servers = new Servers(
                 directory,
                 host -> RangeServer.on(host).splitLoad(10, Duration.ofMillis(1)).mergeAfter(Duration.ofSeconds(1)))) {
@@ -144,7 +147,7 @@ class RangeServerTest {
     }
 
     @Test
-    void with_a_bound_a_view_holds_what_another_client_was_told() {
+    void with_a_clock_bound_a_view_sees_every_write_acknowledged_to_another_client() {
         try (Servers servers = new Servers(
                         directory, host -> RangeServer.on(host).clock(IntervalClock.assumed(Duration.ofMillis(5))));
                 Ranges other = servers.client().start()) {
@@ -160,7 +163,7 @@ class RangeServerTest {
     }
 
     @Test
-    void a_split_for_which_the_hosts_have_no_room_is_given_up_so_that_a_merge_can_make_some() {
+    void a_split_beyond_the_group_limit_is_cancelled_so_that_a_merge_can_free_a_group() {
         try (Servers servers = new Servers(directory, host -> RangeServer.on(host.groupsMax(3)))) {
             Table<String, Long> table = servers.numbers("t");
             servers.client.split(table, "m");
@@ -173,14 +176,14 @@ class RangeServerTest {
     }
 
     @Test
-    void a_first_range_that_somebody_has_removed_does_not_return_empty() {
+    void a_removed_first_range_is_not_recreated_empty_after_a_restart() {
         try (Servers servers = new Servers(directory)) {
             Table<String, Long> table = servers.numbers("t");
             servers.client.split(table, "m");
             servers.get(1).host().remove("ranges/1").join();
             servers.stop(1, 2, 3);
             servers.start(1, 2, 3);
-            servers.client.split(table, "x"); // This needs a server that is past its founding.
+            servers.client.split(table, "x"); // The split succeeds only after a server has finished its bootstrap.
             Servers.await(
                     "host 1 knows the new range",
                     () -> servers.get(1).host().names().contains("ranges/3"));
@@ -189,7 +192,7 @@ class RangeServerTest {
     }
 
     @Test
-    void a_host_that_takes_no_whole_transaction_is_refused() {
+    void a_host_whose_value_limit_is_too_small_for_a_transaction_is_refused() {
         RangeServer.Builder builder = RangeServer.on(PaxosHost.builder()
                 .member(1, Membership.of("1=" + Servers.freeAddresses(1).get(0)))
                 .storage(FileStorage.at(directory))
@@ -200,7 +203,7 @@ class RangeServerTest {
     }
 
     @Test
-    void settings_that_make_no_sense_are_named_together() {
+    void all_invalid_settings_are_reported_together() {
         RangeServer.Builder builder = RangeServer.on(PaxosHost.builder())
                 .replicas(0)
                 .splitBytes(64)

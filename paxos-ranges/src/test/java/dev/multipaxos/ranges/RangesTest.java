@@ -28,9 +28,7 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * The client as applications use it, with their mistakes. All tests share three servers, and have tables of their own.
- */
+/** Tests the client as applications use and misuse it. All tests share three servers, but each has its own tables. */
 @Timeout(300)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @SuppressWarnings("NullAway.Init") // The servers start before all tests.
@@ -78,7 +76,7 @@ class RangesTest {
     }
 
     @Test
-    void a_view_stays_as_it_was_while_others_write() {
+    void a_view_is_not_affected_by_concurrent_writes() {
         Table<String, Long> table = servers.numbers("still");
         table.put("a", 1L);
         String seen = ranges.view(view -> {
@@ -95,7 +93,7 @@ class RangesTest {
     }
 
     @Test
-    void what_the_function_throws_is_thrown_only_if_what_it_has_read_still_holds() {
+    void an_exception_from_a_transaction_propagates_only_if_its_reads_are_still_valid() {
         Table<String, Long> table = servers.numbers("throws");
         AtomicInteger runs = new AtomicInteger();
         assertThatThrownBy(() -> ranges.transact(tx -> {
@@ -113,10 +111,10 @@ class RangesTest {
     }
 
     @Test
-    void a_transaction_that_always_loses_names_the_key() {
+    void a_transaction_that_always_conflicts_fails_with_the_conflicting_key() {
         try (Ranges hasty = servers.client().deadline(Duration.ofSeconds(2)).start()) {
             Table<String, Long> own = hasty.table("loses", Codec.utf8(), Codec.int64());
-            Servers.await("a conflict, and not a slow answer", () -> {
+            Servers.await("a conflict rather than a timeout", () -> {
                 RuntimeException failure = catchRuntimeException(() -> hasty.transact(tx -> {
                     tx.put(own, "hot", tx.get(own, "hot").orElse(0L) + 1);
                     servers.numbers("loses").put("hot", -1L);
@@ -130,7 +128,7 @@ class RangesTest {
     }
 
     @Test
-    void a_stale_cache_costs_a_transaction_another_attempt_and_nothing_else() {
+    void a_stale_cache_only_causes_a_transaction_to_be_retried() {
         Table<String, Long> table = servers.numbers("cached");
         Table<String, Long> cached = table.cached(Duration.ofDays(1));
         table.put("a", 1L);
@@ -149,14 +147,14 @@ class RangesTest {
     }
 
     @Test
-    void a_cache_hears_of_changes_and_keeps_no_more_than_its_size() {
+    void a_cache_picks_up_changes_and_stays_within_its_size_limit() {
         Table<String, Long> table = servers.numbers("aging");
         Table<String, Long> young = table.cached(Duration.ofMillis(50));
         Table<String, Long> small = table.cached(Duration.ofDays(1), 400);
         assertThat(List.of(young.get("a"), small.get("a"), small.get("b"))).containsOnly(Optional.empty());
         table.put("a", 1L);
         assertThat(small.get("a")).contains(1L);
-        Servers.await("the change", () -> young.get("a").isPresent());
+        Servers.await("the cache sees the change", () -> young.get("a").isPresent());
     }
 
     @Test
@@ -185,7 +183,7 @@ class RangesTest {
     }
 
     @Test
-    void a_view_scans_more_keys_than_a_transaction_may() {
+    void a_view_can_scan_more_keys_than_a_transaction() {
         Table<Long, Long> table = ranges.table("many", Codec.int64(), Codec.int64());
         ranges.transact(tx -> {
             LongStream.rangeClosed(0, 10_000).forEach(key -> tx.put(table, key, key));
@@ -204,7 +202,7 @@ class RangesTest {
     }
 
     @Test
-    void threads_that_fight_over_keys_in_two_ranges_all_get_through() {
+    void threads_that_contend_for_keys_in_two_ranges_all_commit() {
         Table<String, Long> low = servers.numbers("fight");
         Table<String, Long> high = servers.numbers("too");
         inThreads(
@@ -226,7 +224,7 @@ class RangesTest {
     }
 
     @Test
-    void mistakes_are_named_and_harm_nothing() {
+    void misuse_fails_with_a_clear_message_and_changes_no_data() {
         Table<String, Long> table = servers.numbers("mistakes");
         assertThatIllegalStateException()
                 .isThrownBy(() -> ranges.transact(tx -> {
@@ -255,7 +253,7 @@ class RangesTest {
     }
 
     @Test
-    void a_closed_client_refuses_and_its_tables_are_its_own() {
+    void a_closed_client_rejects_calls_and_its_tables_cannot_be_used_with_another_client() {
         Ranges other = servers.client().start();
         Table<String, Long> table = other.table("closed", Codec.utf8(), Codec.int64());
         assertThatIllegalArgumentException()
@@ -267,7 +265,7 @@ class RangesTest {
     }
 
     @Test
-    void a_client_whose_bound_is_wrong_by_an_hour_is_refused() {
+    void a_client_whose_clock_is_an_hour_ahead_is_refused() {
         IntervalClock ahead = () -> {
             Instant wrong = Instant.now().plus(Duration.ofHours(1));
             return new IntervalClock.Interval(wrong, wrong);
@@ -276,7 +274,7 @@ class RangesTest {
                 servers.client().clock(ahead).deadline(Duration.ofSeconds(1)).start()) {
             Table<String, Long> table = wrong.table("ahead", Codec.utf8(), Codec.int64());
             Servers.await(
-                    "a refusal, and not a slow answer",
+                    "a refusal rather than a timeout",
                     () -> catchRuntimeException(() -> table.put("a", 1L)) instanceof RangesException.WrongClock);
         }
         assertThat(servers.numbers("ahead").get("a")).isEmpty();

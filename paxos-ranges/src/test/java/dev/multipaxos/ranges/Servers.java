@@ -23,10 +23,10 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import org.awaitility.Awaitility;
 
-/** Three servers with files and sockets of this machine, and a client of theirs. */
+/** Three local range servers with real files and sockets, and a client that is connected to them. */
 final class Servers implements AutoCloseable {
 
-    /** No test waits for so long unless it fails. */
+    /** A timeout that only a failing test reaches. */
     static final Duration LONG = Duration.ofSeconds(90);
 
     final Ranges client;
@@ -70,7 +70,7 @@ final class Servers implements AutoCloseable {
                 .deadline(LONG);
     }
 
-    /** Starts founders, or with 4 one that joins them. */
+    /** Starts the given hosts. Hosts 1 to 3 are the initial members, and host 4 joins them. */
     void start(int... ids) {
         for (int id : ids) {
             PaxosHost.Builder host = PaxosHost.builder()
@@ -85,10 +85,10 @@ final class Servers implements AutoCloseable {
             }
             running.put(id, settings.apply(host).start());
         }
-        // A founder follows no leader before the others know its storage, so none of them may leave until then.
+        // An initial member follows no leader until the others have recorded its storage, so none may stop before then.
         if (ids.length >= 3) {
             for (int id : ids) {
-                await("a leader of the catalog", () -> get(id).host().status().catalogLeader() != 0);
+                await("the catalog has a leader", () -> get(id).host().status().catalogLeader() != 0);
             }
         }
     }

@@ -12,7 +12,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 
-/** Threads that move money between ten accounts, and look at the total, until they are closed. */
+/** Threads that transfer money between ten accounts and check the total, until this object is closed. */
 final class Transfers implements AutoCloseable {
 
     static final long TOTAL = 1_000;
@@ -68,7 +68,7 @@ final class Transfers implements AutoCloseable {
                 "transfers", () -> done.get() >= enough || acknowledged.stream().anyMatch(Future::isDone));
     }
 
-    /** Ends the threads. No call of theirs may have failed, and each transfer must have happened once. */
+    /** Stops the threads, and asserts that no call failed and that each transfer was applied exactly once. */
     @Override
     public void close() {
         isOver = true;

@@ -49,7 +49,7 @@ class HandshakeTest {
     }
 
     @Test
-    void a_member_is_let_in_and_its_frames_count_once_its_storage_is_on_the_disk() {
+    void a_member_is_admitted_and_its_frames_are_accepted_once_its_storage_id_is_durable() {
         assertThat(judge(2, hello(2, FOUNDING, 0xb2))).isEqualTo(Verdict.peer(2));
         Envelope envelope = identity(2, FOUNDING, 0xb2).envelope(1, 0);
         assertThat(handshake.awaitsDisk(2)).isTrue();
@@ -60,7 +60,7 @@ class HandshakeTest {
     }
 
     @Test
-    void a_frame_must_be_what_its_connection_says() {
+    void a_frame_must_match_the_identity_of_its_connection() {
         handshake.pinned(new Pinned(2, 0xb2, 1, 0));
         NodeIdentity two = identity(2, FOUNDING, 0xb2);
         assertThat(handshake.problem(3, two.envelope(1, 0))).isEqualTo("it says that node 2 sent it");
@@ -71,7 +71,7 @@ class HandshakeTest {
     }
 
     @Test
-    void a_member_that_lost_its_memory_is_refused_naming_both_storages() {
+    void a_member_with_a_replaced_storage_is_refused_with_both_storage_ids() {
         handshake.pinned(new Pinned(2, 0xb2, 1, 0));
         assertRefused(
                 judge(0, hello(2, FOUNDING, 0xff)),
@@ -82,7 +82,7 @@ class HandshakeTest {
         assertThat(judge(0, hello(2, FOUNDING, 0xb2))).isEqualTo(Verdict.peer(2));
     }
 
-    /** What another life of node 2's storage says of itself. */
+    /** Judges the handshake of a given incarnation of node 2's storage. */
     private Verdict judgeLife(long bootCount, long position) {
         return judgeLife(bootCount, bootCount, position);
     }
@@ -98,46 +98,50 @@ class HandshakeTest {
     }
 
     @Test
-    void a_life_that_begins_below_what_an_earlier_one_was_seen_at_is_an_old_copy() {
+    void a_restart_below_a_journal_position_seen_earlier_is_refused_as_a_stale_copy() {
         handshake.pinned(new Pinned(2, 0xb2, 1, 0));
         seen(5_000);
         assertRefused(judgeLife(2, 4_999), "old copy of storage b2", "position 5000", "now ends at 4999");
         assertThat(judgeLife(2, 5_000)).isEqualTo(Verdict.peer(2));
         assertRefused(judgeLife(1, 9_000), "its life 2, and this is life 1");
-        assertRefused(judgeLife(2, 4_000), "position 5000"); // every connection of the life begins there
+        // Every handshake of this incarnation must reach that position.
+        assertRefused(judgeLife(2, 4_000), "position 5000");
     }
 
     @Test
-    void two_lives_that_are_counted_alike_are_those_of_a_storage_and_its_copy() {
+    void a_second_incarnation_with_the_same_boot_count_is_refused_as_a_copy() {
         assertThat(judgeLife(2, 77, 5_000)).isEqualTo(Verdict.peer(2));
         assertThat(judgeLife(2, 77, 6_000)).isEqualTo(Verdict.peer(2));
         assertRefused(judgeLife(2, 78, 6_000), "old copy", "another life 2");
-        assertThat(judgeLife(2, 0, 6_000)).as("who does not say").isEqualTo(Verdict.peer(2));
+        assertThat(judgeLife(2, 0, 6_000))
+                .as("a peer that sends no incarnation id")
+                .isEqualTo(Verdict.peer(2));
     }
 
     @Test
-    void a_greeting_that_was_made_before_the_latest_frames_of_its_life_is_no_old_copy() {
+    void a_handshake_older_than_the_latest_frames_of_its_incarnation_is_not_a_stale_copy() {
         handshake.pinned(new Pinned(2, 0xb2, 1, 100));
         seen(5_000);
         assertThat(judgeLife(1, 200)).isEqualTo(Verdict.peer(2));
         assertThat(judgeLife(3, 5_000)).isEqualTo(Verdict.peer(2));
-        seen(8_000); // a late frame of an earlier life is compared with nothing
+        seen(8_000); // A late frame of an earlier incarnation does not affect the check.
         assertThat(judgeLife(3, 5_000)).isEqualTo(Verdict.peer(2));
     }
 
     @Test
-    void what_was_written_down_of_a_storage_counts_after_a_restart() {
+    void the_recorded_boot_count_and_position_of_a_peer_are_enforced_after_a_restart() {
         handshake.pinned(new Pinned(2, 0xb2, 7, 6_000));
         handshake.pinned(new Pinned(2, 0xb2, 6, 5_000));
         assertRefused(judgeLife(6, 9_000), "its life 7");
         assertRefused(judgeLife(8, 5_999), "position 6000");
-        assertThat(judgeLife(7, 10)).isEqualTo(Verdict.peer(2)); // what that life began with is not known any more
+        // The starting position of this incarnation is no longer known.
+        assertThat(judgeLife(7, 10)).isEqualTo(Verdict.peer(2));
         assertThat(judgeLife(7, 20)).isEqualTo(Verdict.peer(2));
         assertRefused(judgeLife(7, 78, 20), "another life 7");
     }
 
     @Test
-    void a_new_life_and_much_news_of_one_are_worth_a_record_once() {
+    void a_peer_record_is_written_once_per_new_incarnation_or_large_journal_advance() {
         judge(0, hello(2, FOUNDING, 0xb2));
         assertThat(handshake.news(2)).isEqualTo(new Pinned(2, 0xb2, 1, 0).in(CLUSTER));
         assertThat(handshake.news(2)).isNull();
@@ -153,7 +157,7 @@ class HandshakeTest {
     }
 
     @Test
-    void a_final_refusal_is_heard_by_the_storage_that_it_is_meant_for_and_by_no_other() {
+    void a_permanent_refusal_applies_only_to_the_storage_that_it_names() {
         handshake.pinned(new Pinned(2, 0xb2, 1, 0));
         Verdict verdict = judge(0, hello(2, FOUNDING, 0xff));
         Hello.Refusal heard = new Handshake(identity(2, FOUNDING, 0xff)).exclusion(verdict.answer());
@@ -180,14 +184,14 @@ class HandshakeTest {
     }
 
     @Test
-    void another_foundation_is_refused_naming_what_differs() {
+    void a_different_bootstrap_configuration_is_refused_with_the_differences() {
         FoundingRecord other = new FoundingRecord(1, 512, 1 << 20, 4 << 20, "majority", 2, 2, MEMBERS);
         assertRefused(
                 judge(0, hello(2, other, 0xb2)), "founded differently", "Limits.alpha 512 at node 2, 1024 at node 1");
     }
 
     @Test
-    void a_refusal_over_the_foundation_names_the_members_that_differ_and_is_true_on_both_sides() {
+    void a_bootstrap_mismatch_names_each_differing_member_with_the_values_of_both_nodes() {
         List<Founder> moved = List.of(new Founder(1, "a:1"), new Founder(2, "b:22"), new Founder(4, "d:4"));
         FoundingRecord other = new FoundingRecord(1, 1_024, 1 << 20, 4 << 20, "flexible", 3, 1, moved);
         assertRefused(
@@ -197,7 +201,7 @@ class HandshakeTest {
     }
 
     @Test
-    void addresses_that_an_earlier_version_wrote_down_in_other_words_are_named_with_what_to_write() {
+    void addresses_that_an_earlier_version_stored_in_another_spelling_are_reported_with_advice() {
         FoundingRecord other = new FoundingRecord(
                 1,
                 1_024,
@@ -215,7 +219,7 @@ class HandshakeTest {
     }
 
     @Test
-    void whom_this_storage_met_as_a_member_of_another_cluster_is_a_stranger_here() {
+    void a_peer_record_from_another_cluster_is_ignored() {
         handshake.pinned(new Pinned(2, 0xff, 9, 9_000).in(CLUSTER + 1));
         assertThat(judge(0, hello(2, FOUNDING, 0xb2))).isEqualTo(Verdict.peer(2));
         handshake.pinned(new Pinned(2, 0xb2, 1, 0).in(CLUSTER));
@@ -223,12 +227,12 @@ class HandshakeTest {
     }
 
     @Test
-    void our_own_id_is_refused_as_a_duplicate() {
+    void a_peer_with_the_local_node_id_is_refused_as_a_duplicate() {
         assertRefused(judge(0, hello(1, FOUNDING, 0xb2)), "duplicate node id", "storage b2", "storage a1");
     }
 
     @Test
-    void a_stranger_may_become_a_member_if_it_knows_how() {
+    void a_non_member_is_admitted_only_if_it_supports_membership_changes() {
         NodeIdentity stranger = identity(9, FOUNDING, 0xb2);
         assertThat(judge(0, stranger.hello(1, 0, 0, 0))).isEqualTo(Verdict.peer(9));
         assertRefused(
@@ -237,7 +241,7 @@ class HandshakeTest {
     }
 
     @Test
-    void the_log_says_with_which_storage_a_member_comes_and_who_is_none_any_more() {
+    void the_membership_in_the_log_determines_storage_ids_and_removed_members() {
         Register founded = Register.founded(Configuration.majority(1, 2, 3));
         Configuration members = new Configuration(Quorums.majority(2), List.of(new Voter(1, 0xa1), new Voter(4, 0xd4)));
         assertThat(judge(0, hello(4, FOUNDING, 0xd5))).as("before").isEqualTo(Verdict.peer(4));
@@ -245,7 +249,9 @@ class HandshakeTest {
         handshake.follow(changed);
         assertRefused(judge(0, hello(4, FOUNDING, 0xd5)), "comes with storage d5, but is known here by d4");
         assertThat(judge(0, hello(4, FOUNDING, 0xd4))).isEqualTo(Verdict.peer(4));
-        assertThat(judge(0, hello(3, FOUNDING, 0xc3))).as("still needed").isEqualTo(Verdict.peer(3));
+        assertThat(judge(0, hello(3, FOUNDING, 0xc3)))
+                .as("the removed member is needed until the change is settled")
+                .isEqualTo(Verdict.peer(3));
 
         handshake.follow(changed.after(19, new Value.Settled(9)));
         Verdict removed = judge(0, hello(3, FOUNDING, 0xc3));
@@ -255,7 +261,7 @@ class HandshakeTest {
     }
 
     @Test
-    void whoever_answers_for_another_or_means_another_is_refused() {
+    void a_handshake_from_or_for_the_wrong_node_is_refused() {
         assertRefused(judge(3, hello(2, FOUNDING, 0xb2)), "node 3 was dialled, but node 2 answers at its address");
         assertRefused(
                 judge(0, identity(2, FOUNDING, 0xb2).hello(3, 0, 0, 0)), "it means to greet node 3", "this is node 1");
@@ -269,7 +275,7 @@ class HandshakeTest {
     }
 
     @Test
-    void who_cannot_read_what_every_member_could_is_refused_naming_what_to_start() {
+    void a_peer_below_the_cluster_feature_level_is_refused_with_the_required_version() {
         handshake.require(new Levels(1, 3, 0, 0));
 
         assertThat(handshake.judge(2, "two", greeting(2, 0xb2, 1, Levels.NONE)).refusal())
@@ -289,16 +295,17 @@ class HandshakeTest {
     }
 
     @Test
-    void an_earlier_version_of_the_library_is_welcome_until_something_needs_a_later_one() {
+    void an_earlier_library_version_is_admitted_until_the_cluster_requires_a_later_one() {
         assertThat(handshake.judge(2, "two", greeting(2, 0xb2, 1, Levels.NONE)).node())
                 .isEqualTo(2);
         assertThat(handshake.isLagging(2)).isFalse();
         assertThat(handshake.mayRequire(new Levels(1, 1, 0, 0))).isFalse();
-        assertThat(handshake.isLagging(2)).as("nothing has changed").isFalse();
+        assertThat(handshake.isLagging(2)).as("the required level is unchanged").isFalse();
         assertThat(handshake.judge(2, "two", greeting(2, 0xb2, 1, Levels.NONE)).node())
                 .isEqualTo(2);
 
-        handshake.require(new Levels(1, 1, 0, 0)); // the log says so all the same: it went back just then
+        // The log raises the level anyway, as if the peer was downgraded just then.
+        handshake.require(new Levels(1, 1, 0, 0));
 
         assertThat(handshake.isLagging(2)).isTrue();
         assertThat(handshake.judge(2, "two", greeting(2, 0xb2, 1, Levels.NONE)).refusal())
@@ -306,7 +313,7 @@ class HandshakeTest {
     }
 
     @Test
-    void a_node_that_is_no_member_holds_up_nobody_who_is_one() {
+    void an_outdated_non_member_does_not_block_a_feature_level_upgrade() {
         Levels later = new Levels(Levels.KNOWN, 2, 0, 0);
         handshake.judge(2, "two", greeting(2, 0xb2, 1, later));
         handshake.judge(0, "four", greeting(4, 0xb4, 1, new Levels(Levels.KNOWN, 1, 0, 0)));
@@ -318,11 +325,11 @@ class HandshakeTest {
         assertThat(handshake.lack(2)).isEmpty();
 
         handshake.judge(0, "four", greeting(4, 0xb4, 2, later));
-        assertThat(handshake.isLagging(4)).as("it was updated").isFalse();
+        assertThat(handshake.isLagging(4)).as("node 4 was upgraded").isFalse();
     }
 
     @Test
-    void who_comes_with_an_empty_storage_and_the_larger_limits_of_today_has_lost_its_memory() {
+    void a_member_with_a_new_storage_and_raised_limits_is_refused_as_having_lost_its_storage() {
         assertThat(judge(2, hello(2, FOUNDING, 0xb2)).node()).isEqualTo(2);
         FoundingRecord today = new FoundingRecord(
                 FOUNDING.group(),
@@ -341,9 +348,9 @@ class HandshakeTest {
                 .isNotNull();
     }
 
-    /** An old command has founded the cluster a second time, and that one has changed its members, too. */
+    /** An outdated start command has bootstrapped a second cluster, which has also changed its membership. */
     @Test
-    void who_knows_another_first_change_of_the_members_belongs_to_another_cluster() {
+    void a_peer_with_a_different_first_membership_change_belongs_to_another_cluster() {
         Register founders = Register.founded(Configuration.majority(1, 2, 3));
         Register changed = founders.after(10, new Value.Reconfigure(0x77, 0, Configuration.majority(1, 2, 3)));
         handshake.follow(changed);
@@ -352,13 +359,15 @@ class HandshakeTest {
                 judge(0, two.hello(1, 0, 0x88, 0)),
                 "node 2 belongs to another cluster that was founded alike",
                 "first by 88, and here by 77");
-        assertThat(judge(0, two.hello(1, 0, 0, 0))).as("it may be behind").isEqualTo(Verdict.peer(2));
+        assertThat(judge(0, two.hello(1, 0, 0, 0)))
+                .as("the peer may be lagging")
+                .isEqualTo(Verdict.peer(2));
         assertThat(judge(0, two.hello(1, 0, 0x77, 0))).isEqualTo(Verdict.peer(2));
         assertThat(handshake.hello(2, 5).firstChange()).isEqualTo(0x77);
     }
 
     @Test
-    void an_unknown_version_is_refused_naming_both() {
+    void an_unknown_protocol_version_is_refused_with_both_versions() {
         Hello.Member known = hello(2, FOUNDING, 0xb2);
         Hello unknown = new Hello.Member(
                 7,
@@ -376,7 +385,7 @@ class HandshakeTest {
     }
 
     @Test
-    void a_client_is_let_in_unless_it_looks_for_another_cluster_or_group() {
+    void a_client_is_admitted_unless_it_expects_another_cluster_or_group() {
         long cluster = identity(1, FOUNDING, 0xa1).cluster();
         assertThat(judge(0, new Hello.Client(1, 0, 1))).isEqualTo(Verdict.client());
         assertThat(judge(0, new Hello.Client(1, cluster, 1))).isEqualTo(Verdict.client());
@@ -389,7 +398,7 @@ class HandshakeTest {
     }
 
     @Test
-    void another_group_and_garbage_are_refused() {
+    void a_handshake_for_another_group_or_a_malformed_one_is_refused() {
         FoundingRecord other = new FoundingRecord(2, 1_024, 1 << 20, 4 << 20, "majority", 2, 2, MEMBERS);
         assertRefused(judge(0, hello(2, other, 0xb2)), "group 2", "group 1");
         assertRefused(handshake.judge(0, "10.0.0.7:5000", Bytes.utf8("GET / HTTP/1.1")), "cannot be read");

@@ -57,7 +57,7 @@ class RaisingTest {
     }
 
     @Test
-    void the_version_rises_to_the_lowest_once_every_member_was_heard() {
+    void the_version_is_raised_to_the_lowest_supported_one_once_all_members_are_connected() {
         Raising raising = raising(new Levels(1, 3, 0, 0));
         greets(2, 1, new Levels(1, 2, 0, 0));
         assertThat(next(raising)).isEqualTo(Levels.NONE);
@@ -67,14 +67,14 @@ class RaisingTest {
         connected.add(2);
 
         assertThat(next(raising)).isEqualTo(new Levels(1, 2, 0, 0));
-        assertThat(next(raising)).as("proposed already").isEqualTo(Levels.NONE);
+        assertThat(next(raising)).as("already proposed").isEqualTo(Levels.NONE);
 
         raising.leaderChanged();
         assertThat(next(raising)).isEqualTo(new Levels(1, 2, 0, 0));
     }
 
     @Test
-    void nothing_is_said_where_a_member_does_not_know_that_it_can_be_or_nobody_needs_it() {
+    void no_upgrade_is_proposed_if_a_member_does_not_support_levels_or_none_is_needed() {
         greets(2, 1, new Levels(1, 0, 0, 0));
         greets(3, 1, Levels.NONE);
         assertThat(next(raising(new Levels(1, 1, 0, 0)))).isEqualTo(Levels.NONE);
@@ -84,35 +84,41 @@ class RaisingTest {
     }
 
     @Test
-    void timers_begin_once_every_member_has_the_library_and_the_version_of_a_leader_that_uses_them() {
+    void timers_are_enabled_once_all_members_run_the_versions_of_a_leader_that_uses_them() {
         AgreedLevels known = new AgreedLevels(1, new Levels(Levels.KNOWN, 9, 0, 0));
         Levels own = new Levels(Levels.KNOWN, 2, 0, 0);
         Raising idle = new Raising(identity(1, 1, own), 1, 1, known, false, handshake, () -> Set.copyOf(connected));
         Raising raising = new Raising(identity(1, 1, own), 1, 1, known, true, handshake, () -> Set.copyOf(connected));
         greets(2, 1, own);
         greets(3, 1, new Levels(Levels.KNOWN, 1, 0, 0));
-        assertThat(next(raising)).as("node 3 may know no timers").isEqualTo(new Levels(1, 1, 0, 0));
+        assertThat(next(raising))
+                .as("the application on node 3 may not support timers")
+                .isEqualTo(new Levels(1, 1, 0, 0));
         greets(3, 2, new Levels(Levels.EVENTS.level() - 1, 2, 0, 0));
-        assertThat(next(raising)).as("nor does that library").isEqualTo(new Levels(1, 2, 0, 0));
+        assertThat(next(raising))
+                .as("the library on node 3 does not support timers")
+                .isEqualTo(new Levels(1, 2, 0, 0));
         greets(3, 3, own);
-        assertThat(next(idle)).as("nobody needs them").isEqualTo(new Levels(1, 2, 0, 0));
+        assertThat(next(idle)).as("this leader does not use timers").isEqualTo(new Levels(1, 2, 0, 0));
         assertThat(next(raising)).isEqualTo(new Levels(Levels.EVENTS.level(), 2, 0, 0));
-        assertThat(next(raising)).as("proposed already").isEqualTo(Levels.NONE);
+        assertThat(next(raising)).as("already proposed").isEqualTo(Levels.NONE);
     }
 
     @Test
-    void limits_rise_to_the_lowest_if_its_frames_hold_what_the_others_send() {
+    void limits_are_raised_to_the_lowest_ones_only_if_that_frame_size_fits_the_messages_of_all() {
         Raising raising = raising(new Levels(1, 0, 16 << 20, 64 << 20));
         greets(2, 1, new Levels(1, 0, 3 << 20, 8 << 20));
         greets(3, 1, new Levels(1, 0, (8 << 20) - 4_096, 8 << 20));
         assertThat(next(raising)).isEqualTo(new Levels(1, 0, 3 << 20, 8 << 20));
 
         greets(2, 2, new Levels(1, 0, (8 << 20) - 4_096, 8 << 20));
-        assertThat(next(raising)).as("no room beside the largest value").isEqualTo(Levels.NONE);
+        assertThat(next(raising))
+                .as("the frame has no headroom beyond the largest value")
+                .isEqualTo(Levels.NONE);
     }
 
     @Test
-    void a_rise_is_found_in_whatever_brings_it() {
+    void a_level_upgrade_is_detected_in_accept_catch_up_and_promise_messages() {
         greets(2, 1, new Levels(1, 1, 0, 0));
         greets(3, 1, new Levels(1, 1, 0, 0));
         Raising raising = raising(new Levels(1, 1, 0, 0));
@@ -131,7 +137,7 @@ class RaisingTest {
     }
 
     @Test
-    void members_that_all_have_the_same_limits_need_no_room_beside_the_largest_value() {
+    void identical_limits_on_all_members_need_no_frame_headroom() {
         Levels tight = new Levels(1, 0, (8 << 20) - 4_096, 8 << 20);
         greets(2, 1, tight);
         greets(3, 1, tight);
@@ -139,7 +145,7 @@ class RaisingTest {
     }
 
     @Test
-    void a_frame_that_has_just_the_room_is_enough() {
+    void a_frame_with_exactly_the_required_headroom_is_sufficient() {
         Levels lowest = new Levels(1, 0, (8 << 20) - (260 << 10), 8 << 20);
         greets(2, 1, lowest);
         greets(3, 1, lowest);

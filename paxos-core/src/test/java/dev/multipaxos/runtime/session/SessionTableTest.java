@@ -36,7 +36,7 @@ class SessionTableTest {
                 1, table.logTimeMillis(), 0, 1, table.sessions().size());
     }
 
-    /** A batch of commands that depends on the random numbers alone, and everything that can be seen of it. */
+    /** Executes a random batch, which depends only on the random numbers, and returns all observable results. */
     private static List<Object> batch(Sessions sessions, long slot, List<Long> ids, SplittableRandom random) {
         List<Object> seen = new ArrayList<>();
         sessions.beginBatch(slot, slot * 100 + random.nextInt(400));
@@ -73,7 +73,7 @@ class SessionTableTest {
     }
 
     @Test
-    void a_restored_table_behaves_as_the_one_that_was_captured() throws IOException {
+    void a_restored_table_behaves_like_the_original() throws IOException {
         for (long seed = 1; seed <= 200; seed++) {
             SplittableRandom random = new SplittableRandom(seed);
             Sessions original = new Sessions(RULES);
@@ -100,7 +100,7 @@ class SessionTableTest {
     }
 
     @Test
-    void what_was_captured_is_not_changed_by_what_is_executed_later() throws IOException {
+    void a_captured_table_is_not_changed_by_later_commands() throws IOException {
         SplittableRandom random = new SplittableRandom(1);
         Sessions sessions = new Sessions(RULES);
         List<Long> ids = new ArrayList<>();
@@ -119,7 +119,7 @@ class SessionTableTest {
     }
 
     @Test
-    void a_table_that_cannot_be_changes_nothing() throws IOException {
+    void an_invalid_or_truncated_table_is_rejected_and_leaves_the_sessions_unchanged() throws IOException {
         Sessions sessions = new Sessions(RULES);
         sessions.beginBatch(1, 100);
         long first = sessions.open();
@@ -159,7 +159,7 @@ class SessionTableTest {
     }
 
     @Test
-    void a_table_that_is_restored_keeps_nothing_of_what_it_was() throws IOException {
+    void a_restore_discards_all_previous_sessions() throws IOException {
         Sessions original = withAnswers(1, 2);
         SessionTable table = original.capture();
         for (boolean isFromEntries : new boolean[] {false, true}) {
@@ -178,20 +178,19 @@ class SessionTableTest {
     }
 
     @Test
-    void a_store_is_given_what_a_slot_has_changed_and_behind_a_snapshot_nothing_of_the_table_before()
-            throws IOException {
+    void a_durable_store_receives_only_changed_entries_and_no_old_entries_after_a_restore() throws IOException {
         Sessions sessions = withAnswers(1);
         assertThat(sessions.takeChanges())
-                .as("the time, the session, the answer")
+                .as("the log time, the session and the result")
                 .hasSize(3);
-        assertThat(sessions.takeChanges()).as("the time").hasSize(1);
+        assertThat(sessions.takeChanges()).as("only the log time").hasSize(1);
         sessions.open();
         sessions.restore(header(new SessionTable(100, List.of())), new ByteArrayInputStream(new byte[0]));
-        assertThat(sessions.takeAll()).as("the time").hasSize(1);
+        assertThat(sessions.takeAll()).as("only the log time").hasSize(1);
     }
 
     @Test
-    void an_answer_that_comes_twice_or_lies_beyond_the_window_is_refused() throws IOException {
+    void a_restore_rejects_a_duplicate_result_or_one_outside_the_window() throws IOException {
         for (long second : new long[] {1, 1L + RULES.window()}) {
             ByteArrayOutputStream out = new ByteArrayOutputStream();
             SessionTable.write(new SnapshotPart.Session(7, 100, 1, 2), out);
@@ -209,9 +208,9 @@ class SessionTableTest {
                 .hasMessageContaining("has an answer to command 65");
     }
 
-    /** Where the bound lies is a part of what is replicated. */
+    /** The exact limit is part of the replicated behavior. */
     @Test
-    void answers_may_have_exactly_as_many_bytes_as_the_rules_say() {
+    void results_may_fill_the_byte_limit_exactly() {
         Sessions sessions = new Sessions(RULES);
         sessions.beginBatch(1, 100);
         sessions.answer(sessions.open(), 1, Bytes.wrap(new byte[2_000 - Sessions.ANSWER_OVERHEAD_BYTES]));

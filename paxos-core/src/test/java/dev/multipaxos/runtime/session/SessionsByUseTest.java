@@ -39,9 +39,12 @@ class SessionsByUseTest {
         assertThat(sessions.eldest()).isSameAs(expected.isEmpty() ? null : expected.get(0));
     }
 
-    /** Few ids, so that they meet; some dense, some far apart, as those of sessions that were opened together and in other slots. */
+    /**
+     * Uses few ids, so that operations often hit the same one. Some ids are consecutive, like those opened in one slot,
+     * and others are far apart, like those opened in different slots.
+     */
     @Test
-    void it_is_a_map_in_the_order_of_last_use_whatever_comes() {
+    void random_operations_match_an_access_ordered_linked_hash_map() {
         for (long seed = 0; seed < 40; seed++) {
             SplittableRandom random = new SplittableRandom(seed);
             int ids = 1 + random.nextInt(400);
@@ -71,7 +74,7 @@ class SessionsByUseTest {
     }
 
     @Test
-    void those_that_hash_alike_are_found_when_one_between_them_goes() {
+    void colliding_ids_are_still_found_after_an_id_between_them_is_removed() {
         for (long id = 0; id < 5_000; id++) {
             add(id);
         }

@@ -58,7 +58,7 @@ class SessionsTest {
     }
 
     @Test
-    void the_last_numbers_of_a_session_are_executed_once_too() {
+    void commands_with_the_highest_sequence_numbers_are_executed_once() {
         batch(0);
         long session = sessions.open();
         long last = Long.MAX_VALUE;
@@ -73,7 +73,7 @@ class SessionsTest {
     }
 
     @Test
-    void ids_are_never_given_twice() {
+    void session_ids_are_never_reused() {
         batch(0);
         long first = sessions.open();
         long second = sessions.open();
@@ -86,7 +86,7 @@ class SessionsTest {
     }
 
     @Test
-    void a_repeated_command_gets_its_answer_again() {
+    void a_repeated_command_gets_its_stored_result() {
         batch(0);
         long session = sessions.open();
         execute(session, 1, 1);
@@ -95,7 +95,7 @@ class SessionsTest {
     }
 
     @Test
-    void commands_may_come_in_any_order_within_the_window() {
+    void commands_may_arrive_in_any_order_within_the_window() {
         batch(0);
         long session = sessions.open();
         for (long sequence = WINDOW; sequence >= 1; sequence--) {
@@ -108,7 +108,7 @@ class SessionsTest {
     }
 
     @Test
-    void below_the_floor_a_command_is_refused_as_acknowledged() {
+    void a_command_below_the_floor_is_refused_as_acknowledged() {
         batch(0);
         long session = sessions.open();
         execute(session, 1, 1);
@@ -118,7 +118,7 @@ class SessionsTest {
     }
 
     @Test
-    void a_command_that_was_given_up_is_not_executed_later() {
+    void a_command_that_the_client_abandoned_is_not_executed_later() {
         batch(0);
         long session = sessions.open();
         execute(session, 9, 9);
@@ -126,7 +126,7 @@ class SessionsTest {
     }
 
     @Test
-    void a_command_beyond_the_window_is_void() {
+    void a_command_beyond_the_window_is_rejected() {
         batch(0);
         long session = sessions.open();
         assertThat(judge(session, WINDOW + 1, 1)).isEqualTo(Verdict.OUTSIDE_WINDOW);
@@ -135,7 +135,7 @@ class SessionsTest {
     }
 
     @Test
-    void a_floor_that_jumps_far_forgets_every_answer_below() {
+    void a_large_jump_of_the_floor_discards_all_results_below_it() {
         batch(0);
         long session = sessions.open();
         for (long sequence = 1; sequence <= WINDOW; sequence++) {
@@ -148,7 +148,7 @@ class SessionsTest {
     }
 
     @Test
-    void a_session_expires_by_log_time_and_its_commands_are_void() {
+    void a_session_expires_by_log_time_and_its_commands_are_rejected() {
         batch(0);
         long session = sessions.open();
         batch(1_000);
@@ -180,7 +180,7 @@ class SessionsTest {
     }
 
     @Test
-    void when_there_are_too_many_the_one_idle_longest_goes() {
+    void the_least_recently_used_session_is_evicted_when_the_table_is_full() {
         batch(0);
         long first = sessions.open();
         long second = sessions.open();
@@ -194,7 +194,7 @@ class SessionsTest {
     }
 
     @Test
-    void a_session_that_was_closed_is_gone() {
+    void a_closed_session_counts_as_expired() {
         batch(0);
         long session = sessions.open();
         assertThat(sessions.close(session)).isTrue();
@@ -202,7 +202,7 @@ class SessionsTest {
     }
 
     @Test
-    void when_the_answers_are_too_many_bytes_the_session_with_most_of_them_goes() {
+    void the_session_with_the_most_result_bytes_is_evicted_when_the_limit_is_exceeded() {
         batch(0);
         long small = sessions.open();
         long greedy = sessions.open();
@@ -221,20 +221,20 @@ class SessionsTest {
     }
 
     @Test
-    void of_two_sessions_with_as_many_bytes_the_one_with_the_lower_id_goes() {
+    void of_two_sessions_with_equal_result_bytes_the_lower_id_is_evicted() {
         batch(0);
         long first = sessions.open();
         long second = sessions.open();
         long third = sessions.open();
         execute(second, 1, 1, bytes(4_000));
-        execute(first, 1, 1, bytes(4_000)); // used later
+        execute(first, 1, 1, bytes(4_000)); // The session with the lower id is the more recently used one.
         execute(third, 1, 1, bytes(3_000));
         assertThat(judge(first, 1, 1)).isEqualTo(Verdict.EXPIRED);
         assertThat(judge(second, 1, 1)).isEqualTo(Verdict.REPEATED);
     }
 
     @Test
-    void an_answer_larger_than_all_may_be_ends_only_its_own_session() {
+    void a_result_larger_than_the_total_limit_ends_only_its_own_session() {
         batch(0);
         long small = sessions.open();
         long greedy = sessions.open();
@@ -245,7 +245,7 @@ class SessionsTest {
     }
 
     @Test
-    void an_empty_answer_is_not_free() {
+    void an_empty_result_still_counts_its_overhead() {
         batch(0);
         long session = sessions.open();
         execute(session, 1, 1, Bytes.EMPTY);
@@ -253,7 +253,7 @@ class SessionsTest {
     }
 
     @Test
-    void what_was_acknowledged_expired_closed_or_evicted_counts_no_more() {
+    void result_bytes_are_released_on_acknowledgement_expiry_close_and_eviction() {
         batch(0);
         long session = sessions.open();
         execute(session, 1, 1, bytes(100));
@@ -275,7 +275,7 @@ class SessionsTest {
     }
 
     @Test
-    void an_answer_that_is_a_part_of_a_larger_array_does_not_keep_that_array() {
+    void a_result_that_is_a_slice_does_not_retain_the_larger_array() {
         batch(0);
         long session = sessions.open();
         Bytes command = Bytes.utf8("a command that is answered with a part of itself");
@@ -286,7 +286,7 @@ class SessionsTest {
     }
 
     @Test
-    void the_highest_numbers_that_a_client_may_choose_are_numbers_like_others() throws IOException {
+    void the_highest_sequence_numbers_survive_a_snapshot() throws IOException {
         batch(0);
         long session = sessions.open();
         execute(session, 1, 1);
@@ -302,9 +302,8 @@ class SessionsTest {
     }
 
     @Test
-    void an_old_acknowledgement_far_below_the_floor_takes_no_answer_out_of_the_state_machines_own_store()
-            throws WireException {
-        sessions.track(); // as for a state machine with its own store
+    void an_old_acknowledgement_far_below_the_floor_deletes_no_result_from_a_durable_store() throws WireException {
+        sessions.track(); // Track changes as for a durable state machine.
         batch(0);
         long session = sessions.open();
         execute(session, 1L << 33, 1L << 33);
@@ -329,13 +328,13 @@ class SessionsTest {
                 .toList());
         restarted.beginBatch(++slot, 0);
         assertThat(restarted.judge(session, 1L << 33, 1))
-                .as("else it is executed a second time behind a restart, by this member only")
+                .as("otherwise this member alone would execute the command again after a restart")
                 .isEqualTo(Verdict.REPEATED);
     }
 
     @ParameterizedTest
     @ValueSource(longs = {(1L << 31) + 1, (1L << 32) - 5, Long.MAX_VALUE - WINDOW})
-    void what_an_old_acknowledgement_says_changes_nothing_wherever_the_floor_is(long floor) {
+    void an_old_acknowledgement_deletes_no_entry_at_any_floor(long floor) {
         sessions.track();
         batch(0);
         long session = sessions.open();
@@ -356,8 +355,8 @@ class SessionsTest {
 
     @Test
     @Timeout(60)
-    void an_answer_that_is_not_remembered_is_not_reachable() {
-        sessions.track(); // as for a state machine with its own store
+    void discarded_results_can_be_garbage_collected() {
+        sessions.track(); // Track changes as for a durable state machine.
         batch(0);
         long closed = sessions.open();
         WeakReference<byte[]> ofClosed = answered(closed, 1, 10);

@@ -10,17 +10,17 @@ class JournalHoldTest {
             Retention.defaults().withSnapshotEveryBytes(1_000).withKeepBytes(500);
 
     @Test
-    void eight_times_what_a_trim_leaves_is_held() {
+    void the_hold_is_limited_to_eight_times_the_journal_size_between_trims() {
         JournalHold hold = new JournalHold(RETENTION);
         for (long position = 1_000; position <= 100_000; position += 1_000) {
-            hold.passed(position / 100, position); // a slot is 100 bytes here
+            hold.passed(position / 100, position); // A slot takes 100 bytes here.
             long held = position - 100 * Math.max(0, hold.lowest(position, 0) - 1);
             assertThat(held).isBetween(Math.min(position, 12_000), 13_000L);
         }
     }
 
     @Test
-    void more_is_held_behind_a_large_snapshot() {
+    void a_large_snapshot_raises_the_limit_of_the_hold() {
         JournalHold hold = new JournalHold(RETENTION);
         hold.passed(10, 1_000);
         assertThat(hold.lowest(1_000 + 40_000, 10_000)).isZero();
@@ -28,17 +28,17 @@ class JournalHoldTest {
     }
 
     @Test
-    void snapshots_that_come_one_after_the_other_push_nobody_off() {
+    void frequent_snapshots_do_not_shorten_the_hold() {
         JournalHold hold = new JournalHold(RETENTION);
         for (int i = 1; i <= 100; i++) {
             hold.passed(i, 1_000 + i);
         }
         assertThat(hold.lowest(13_001, 0)).isZero();
-        assertThat(hold.lowest(13_002, 0)).as("it is the bytes that count").isEqualTo(2);
+        assertThat(hold.lowest(13_002, 0)).as("only the journal bytes count").isEqualTo(2);
     }
 
     @Test
-    void with_snapshots_on_demand_nobody_is_let_go_of() {
+    void the_hold_is_unlimited_if_snapshots_are_taken_only_on_demand() {
         JournalHold hold = new JournalHold(RETENTION.withSnapshotEveryBytes(0));
         hold.passed(10, 1_000);
         assertThat(hold.lowest(1L << 40, 1)).isZero();

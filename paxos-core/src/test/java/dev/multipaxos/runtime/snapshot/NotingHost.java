@@ -8,7 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 
-/** Keeps what one side of a transfer asks of its node. */
+/** Records the calls that one side of a snapshot transfer makes to its node. */
 final class NotingHost implements TransferHost {
     final List<Edge> said = new ArrayList<>();
     final List<Edge.SnapshotChunk> sent = new ArrayList<>();

@@ -19,14 +19,15 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 
-/** When a node takes a snapshot, and what the journal lets go of then. */
+/** Tests when a node takes a snapshot, and how far it then trims the journal. */
 class OwnSnapshotsTest {
     private static final Retention NO_TRIAL = RETENTION.withUnprovedBytes(0);
 
     private final SnapshotsInMemory store = new SnapshotsInMemory();
 
     @Test
-    void one_is_taken_each_time_the_journal_has_grown_so_much_be_it_in_an_earlier_life() throws Exception {
+    void a_snapshot_is_taken_after_each_interval_of_journal_growth_including_growth_before_a_restart()
+            throws Exception {
         SnapshottingNode node = new SnapshottingNode(store, NO_TRIAL, new Past(Snapshots.View.NONE, 400, 0, 0, -1));
         node.executeUpTo(5);
         node.grow(599);
@@ -41,7 +42,7 @@ class OwnSnapshotsTest {
     }
 
     @Test
-    void with_snapshots_on_demand_none_is_taken_unasked() throws Exception {
+    void with_snapshots_on_demand_none_is_taken_automatically() throws Exception {
         SnapshottingNode node = new SnapshottingNode(store, NO_TRIAL.withSnapshotEveryBytes(0), NEW);
         node.executeUpTo(5);
         node.snapshots().onRoom(true);
@@ -50,7 +51,7 @@ class OwnSnapshotsTest {
     }
 
     @Test
-    void who_asks_while_one_is_being_taken_gets_the_next() throws Exception {
+    void a_request_during_a_snapshot_is_served_by_the_next_snapshot() throws Exception {
         SnapshottingNode node = new SnapshottingNode(store, NO_TRIAL, NEW);
         node.executeUpTo(5);
         CompletableFuture<Long> first = node.ask();
@@ -61,11 +62,13 @@ class OwnSnapshotsTest {
         assertThat(second).isCompletedWithValue(9L);
 
         node.snapshotAt(9);
-        assertThat(node.taken).as("nothing was executed since").containsExactly(5L, 9L);
+        assertThat(node.taken)
+                .as("no slot was executed since the last snapshot")
+                .containsExactly(5L, 9L);
     }
 
     @Test
-    void one_that_fails_costs_nothing_of_the_log_and_is_not_tried_again_at_once() throws Exception {
+    void a_failed_snapshot_trims_no_log_and_is_not_retried_immediately() throws Exception {
         SnapshottingNode node = new SnapshottingNode(store, NO_TRIAL, NEW);
         node.executeUpTo(5);
         store.full = true;
@@ -82,7 +85,7 @@ class OwnSnapshotsTest {
     }
 
     @Test
-    void a_start_trims_what_the_last_life_has_left_once() throws Exception {
+    void a_trim_left_over_from_the_previous_run_is_done_once_at_startup() throws Exception {
         SnapshottingNode node = new SnapshottingNode(store, RETENTION, restored(5, 4));
         node.sweep();
         node.sweep();
@@ -91,11 +94,11 @@ class OwnSnapshotsTest {
         SnapshottingNode next = new SnapshottingNode(store, RETENTION, restored(5, 5));
         next.sweep();
         assertThat(next.trims).isEmpty();
-        assertThat(next.taken).as("nothing is lost").isEmpty();
+        assertThat(next.taken).as("no snapshot needs to be replaced").isEmpty();
     }
 
     @Test
-    void the_log_stays_for_who_is_being_sent_a_snapshot_until_the_disk_has_little_room() throws Exception {
+    void the_log_is_kept_for_a_snapshot_receiver_until_disk_space_is_low() throws Exception {
         SnapshottingNode node = new SnapshottingNode(store, NO_TRIAL, NEW);
         node.needed = 1;
         node.snapshotAt(5);
@@ -110,7 +113,10 @@ class OwnSnapshotsTest {
         assertThat(node.trims).endsWith(new Trim(12, 0));
     }
 
-    /** A member needs all of the log, which is let go of once the journal has grown by more than so much. */
+    /**
+     * Asserts that the log is kept for a member that needs all of it until the journal has grown by more than {@code
+     * bytes}.
+     */
     private void assertHeldFor(long bytes, Stateless state) throws Exception {
         SnapshottingNode node = new SnapshottingNode(store, NO_TRIAL, NEW, new Standing(), state);
         node.needed = 1;
@@ -123,12 +129,12 @@ class OwnSnapshotsTest {
     }
 
     @Test
-    void the_log_does_not_grow_for_ever_behind_who_is_being_sent_a_snapshot() throws Exception {
+    void the_log_kept_for_a_snapshot_receiver_is_bounded() throws Exception {
         assertHeldFor(12_000, new Stateless());
     }
 
     @Test
-    void more_of_the_log_stays_behind_a_large_snapshot() throws Exception {
+    void more_log_is_kept_for_the_receiver_of_a_large_snapshot() throws Exception {
         assertHeldFor(40_000, new Stateless() {
             @Override
             public Snapshot snapshot() {
@@ -138,7 +144,7 @@ class OwnSnapshotsTest {
     }
 
     @Test
-    void one_that_cannot_be_read_for_a_member_is_taken_again_though_nothing_was_executed() throws Exception {
+    void an_unreadable_snapshot_is_taken_again_even_if_no_slot_was_executed_since() throws Exception {
         SnapshottingNode node = new SnapshottingNode(store, NO_TRIAL, restored(5, 5));
         node.snapshots().want(false);
         node.work();
@@ -151,7 +157,7 @@ class OwnSnapshotsTest {
     }
 
     @Test
-    void a_members_snapshot_stands_for_the_log_unless_this_node_has_one_that_goes_as_far() throws Exception {
+    void an_installed_peer_snapshot_trims_the_log_and_is_ignored_if_it_is_not_newer() throws Exception {
         SnapshottingNode node = new SnapshottingNode(store, RETENTION, NEW);
         Snapshots.View first = new Snapshots.View(12, 77);
         node.snapshots().onInstalled(first);
@@ -164,18 +170,18 @@ class OwnSnapshotsTest {
     }
 
     @Test
-    void a_damaged_journal_is_replaced_by_a_snapshot_though_nothing_was_executed() throws Exception {
+    void a_corrupt_journal_is_repaired_by_a_snapshot_even_if_no_slot_was_executed_since_the_last() throws Exception {
         Past past = new Past(new Snapshots.View(5, 77), 0, 5, 5, 0);
         SnapshottingNode node = new SnapshottingNode(store, RETENTION, past);
         assertThat(node.snapshots().isRepairDue()).isTrue();
         node.sweep();
         assertThat(node.taken).containsExactly(5L);
-        assertThat(node.trims).as("nothing that is damaged is kept").containsExactly(new Trim(5, 0));
+        assertThat(node.trims).as("no corrupt record is kept").containsExactly(new Trim(5, 0));
         assertThat(node.snapshots().isRepairDue()).isFalse();
     }
 
     @Test
-    void a_repair_waits_for_the_last_damaged_slot_and_is_tried_again_after_a_pause() throws Exception {
+    void a_repair_waits_for_the_last_corrupt_slot_and_is_retried_after_a_delay() throws Exception {
         SnapshottingNode node = new SnapshottingNode(store, RETENTION, new Past(Snapshots.View.NONE, 0, 0, 0, 7));
         node.executeUpTo(6);
         node.sweep();
@@ -193,7 +199,7 @@ class OwnSnapshotsTest {
         assertThat(node.trimmedUpTo()).isEqualTo(7);
     }
 
-    /** {@return how many sweeps it takes until a repair succeeds that has failed so often} */
+    /** {@return the number of sweeps until a repair succeeds after the given number of failures} */
     private int sweepsAfter(int failures, SnapshottingNode node) throws Exception {
         store.full = true;
         for (int i = 0; i < failures; i++) {
@@ -211,14 +217,14 @@ class OwnSnapshotsTest {
     }
 
     @Test
-    void the_pause_doubles_with_each_repair_that_fails_in_a_row() throws Exception {
+    void the_retry_delay_doubles_with_each_consecutive_failed_repair() throws Exception {
         SnapshottingNode node = new SnapshottingNode(store, NO_TRIAL, restored(5, 5));
         assertThat(sweepsAfter(2, node)).isEqualTo(101);
         assertThat(sweepsAfter(1, node)).isEqualTo(51);
     }
 
     @Test
-    void a_members_snapshot_that_ends_at_the_last_damaged_slot_is_the_repair() {
+    void a_peer_snapshot_that_covers_the_last_corrupt_slot_completes_the_repair() {
         SnapshottingNode node = new SnapshottingNode(store, RETENTION, new Past(Snapshots.View.NONE, 0, 0, 0, 7));
         node.snapshots().onInstalled(new Snapshots.View(6, 77));
         assertThat(node.snapshots().isRepairDue()).isTrue();
@@ -226,7 +232,7 @@ class OwnSnapshotsTest {
         assertThat(node.snapshots().isRepairDue()).isFalse();
     }
 
-    /** Its own store has all up to slot 3. */
+    /** A durable state machine whose store is durable up to slot 3. */
     private static final class Stored extends Stateless implements DurableStateMachine<Bytes, Bytes> {
         @Override
         public long open(Consumer<Entry> entries) {
@@ -246,7 +252,7 @@ class OwnSnapshotsTest {
     }
 
     @Test
-    void a_state_machine_with_a_store_of_its_own_writes_one_only_for_who_wants_it() throws Exception {
+    void a_durable_state_machine_writes_a_snapshot_only_on_request() throws Exception {
         SnapshottingNode node = new SnapshottingNode(store, NO_TRIAL, NEW, new Standing(), new Stored());
         node.executeUpTo(5);
         node.grow(1_000);
@@ -263,7 +269,7 @@ class OwnSnapshotsTest {
     }
 
     @Test
-    void what_such_a_store_stands_for_does_not_shorten_a_trial() throws Exception {
+    void trims_covered_by_a_durable_store_do_not_shorten_the_verification_period() throws Exception {
         SnapshottingNode node = new SnapshottingNode(store, RETENTION, NEW, new Standing(), new Stored());
         node.executeUpTo(5);
         for (int i = 0; i < 10; i++) {
@@ -274,7 +280,7 @@ class OwnSnapshotsTest {
     }
 
     @Test
-    void one_that_is_being_written_when_the_node_stops_is_given_up() throws Exception {
+    void a_snapshot_in_progress_is_abandoned_when_the_node_stops() throws Exception {
         List<Runnable> meanwhile = new ArrayList<>();
         Stateless slow = new Stateless() {
             @Override

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.slf4j.LoggerFactory;
 
-/** Reading, fetching and repairing snapshots keep their delays and their resources through hundreds of failures. */
+/** Tests the retry delays and resource use of snapshot reads, fetches and repairs over hundreds of failures. */
 class SnapshotBackoffTest {
 
     private static final Logger LOG = (Logger) LoggerFactory.getLogger(Snapshots.class.getPackageName());
@@ -55,7 +55,7 @@ class SnapshotBackoffTest {
     }
 
     @Test
-    void an_unreadable_snapshot_is_retried_every_64_seconds_and_after_one_second_once_it_was_restored() {
+    void the_backoff_for_an_unreadable_snapshot_is_capped_at_64_seconds_and_resets_after_a_restore() {
         SnapshotRetry retry = new SnapshotRetry(1, 1, store, () -> executed, host, now);
         store.put(20, new byte[100]);
         store.unread.add(20L);
@@ -78,7 +78,7 @@ class SnapshotBackoffTest {
     }
 
     @Test
-    void a_fetch_onto_a_full_disk_is_retried_every_320_seconds_and_after_5_seconds_once_one_has_succeeded() {
+    void the_backoff_for_a_fetch_onto_a_full_disk_is_capped_at_320_seconds_and_resets_on_success() {
         for (long slot : new long[] {50, 60}) {
             for (int failures = 0; failures < FAILURES; failures++) {
                 store.full = true;
@@ -98,7 +98,7 @@ class SnapshotBackoffTest {
     }
 
     @Test
-    void a_lost_part_is_requested_every_8_seconds_and_after_one_second_once_a_part_has_arrived() {
+    void the_backoff_for_a_lost_part_is_capped_at_8_seconds_and_resets_when_a_part_arrives() {
         Edge.SnapshotId id = offer(50, 3);
 
         for (int failures = 0; failures < FAILURES; failures++) {
@@ -130,7 +130,7 @@ class SnapshotBackoffTest {
     }
 
     @Test
-    void hundreds_of_abandoned_transfers_leave_no_reader_open_and_a_full_transport_is_retried_at_a_steady_rate() {
+    void abandoned_transfers_leave_no_reader_open_and_a_full_transport_is_retried_at_a_steady_rate() {
         SnapshotSender sender = new SnapshotSender(1, 1, store, new Throttle(1 << 30, now), 1 << 30, 1 << 20, host);
         Edge.SnapshotId id = TransferJob.named(store.put(50, new byte[20 * PART]));
 
@@ -154,7 +154,7 @@ class SnapshotBackoffTest {
     }
 
     @Test
-    void a_failed_repair_is_retried_every_3200_sweeps_and_after_50_once_one_has_succeeded() throws Exception {
+    void the_backoff_for_a_failed_repair_is_capped_at_3200_sweeps_and_resets_on_success() throws Exception {
         Past damaged = new Past(Snapshots.View.NONE, 0, 0, 0, 7);
         SnapshottingNode node = new SnapshottingNode(store, SnapshottingNode.RETENTION, damaged);
         node.executeUpTo(7);

@@ -8,7 +8,7 @@ import dev.multipaxos.wire.ClientMessage.Status;
 import dev.multipaxos.wire.ClientMessage.Task;
 import org.junit.jupiter.api.Test;
 
-/** Operators copy a snapshot away, with a clock of the test's own. */
+/** Tests the export of snapshots to operators, with a manual clock. */
 class SnapshotCopiesTest {
     private static final long SECOND = 1_000_000_000;
 
@@ -22,8 +22,8 @@ class SnapshotCopiesTest {
     }
 
     @Test
-    void a_copy_that_members_do_not_let_through_stays_as_long_as_it_is_asked_for() {
-        throttle.take(60_000); // a member gets its snapshot, which takes a minute
+    void an_export_throttled_by_peer_transfers_stays_open_while_it_is_polled() {
+        throttle.take(60_000); // A transfer to a peer uses up the rate for a minute.
         for (int second = 1; second < 60; second += 20) {
             assertThat(copies.answer(part(100), second * SECOND).status()).isEqualTo(Status.OVERLOADED);
             copies.step(second * SECOND);
@@ -37,13 +37,13 @@ class SnapshotCopiesTest {
     }
 
     @Test
-    void whoever_wants_no_bytes_gets_one_and_ends_no_thread() {
+    void a_request_for_zero_bytes_returns_one_byte_instead_of_failing() {
         assertThat(copies.answer(part(0), 0).body().length()).isOne();
     }
 
     @Test
-    void snapshots_whose_copies_finished_or_never_began_do_not_delay_the_next_copy() {
-        assertThat(copies.answer(part(100), 0).status()).isEqualTo(Status.OK); // this copy stays active
+    void finished_or_unused_exports_do_not_delay_the_next_export() {
+        assertThat(copies.answer(part(100), 0).status()).isEqualTo(Status.OK); // This export stays active.
         for (int slot = 10; slot < 30; slot++) {
             SnapshotStore.Id next = store.put(slot, new byte[8]);
             assertThat(copies.answer(new Operate(Task.SNAPSHOT, 0, slot), slot * SECOND)
@@ -59,7 +59,7 @@ class SnapshotCopiesTest {
     }
 
     @Test
-    void a_copy_is_held_to_the_rate() {
+    void an_export_is_rate_limited() {
         assertThat(copies.answer(part(1_000), 0).status()).isEqualTo(Status.OK);
         assertThat(copies.answer(part(1_000), SECOND / 2).status()).isEqualTo(Status.OVERLOADED);
         assertThat(copies.answer(part(1_000), SECOND).status()).isEqualTo(Status.OK);

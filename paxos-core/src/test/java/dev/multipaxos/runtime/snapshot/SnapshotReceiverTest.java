@@ -10,7 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Whom a member that needs a snapshot asks, for what, and when. */
+/** Tests which parts a snapshot receiver requests, from which member, and when. */
 class SnapshotReceiverTest {
     private static final long SECOND = 1_000_000_000;
     private static final int PART = 1_000;
@@ -48,7 +48,7 @@ class SnapshotReceiverTest {
     }
 
     @Test
-    void an_offer_is_taken_when_nothing_was_executed_for_a_second_and_it_reaches_the_slot_that_is_needed() {
+    void an_offer_is_accepted_if_execution_has_stalled_for_a_second_and_it_covers_the_needed_slot() {
         executed = 10;
         offer(1, id);
         now += SnapshotReceiver.STALLED_NANOS - 1;
@@ -61,7 +61,7 @@ class SnapshotReceiverTest {
     }
 
     @Test
-    void more_and_more_parts_are_asked_for_ahead_each_once_and_none_beyond_the_end() {
+    void the_request_window_grows_and_each_part_is_requested_once_up_to_the_end() {
         offer(1, id);
         List<Integer> ahead = new ArrayList<>();
         for (int parts = 0; parts < 19; parts++) {
@@ -74,14 +74,14 @@ class SnapshotReceiverTest {
     }
 
     @Test
-    void where_the_parts_of_the_provider_are_smaller_no_gap_is_left() {
+    void smaller_parts_from_the_provider_leave_no_gap() {
         offer(1, id);
         part(1, 0, new byte[300]);
         assertThat(host.said).containsExactly(request(0, PART), request(300, 300));
     }
 
     @Test
-    void what_has_not_come_is_asked_for_again_when_that_is_due() {
+    void a_missing_part_is_requested_again_after_a_timeout() {
         offer(1, id);
         pass(receiver.dueNanos() - now - 1);
         assertThat(host.said).hasSize(1);
@@ -90,7 +90,7 @@ class SnapshotReceiverTest {
     }
 
     @Test
-    void the_provider_hears_at_once_and_then_now_and_then_that_the_snapshot_is_being_restored() {
+    void the_provider_is_notified_immediately_and_then_periodically_during_the_restore() {
         offer(1, id);
         part(1, 0, new byte[BYTES]);
         assertThat(host.toInstall).containsExactly(id);
@@ -99,7 +99,7 @@ class SnapshotReceiverTest {
     }
 
     @Test
-    void a_provider_is_left_for_another_when_it_has_been_silent_for_ten_seconds() {
+    void the_receiver_switches_provider_after_ten_seconds_without_a_response() {
         offer(1, id);
         offer(2, id);
         pass(SnapshotReceiver.PROVIDER_NANOS_MAX - 1);
@@ -109,14 +109,14 @@ class SnapshotReceiverTest {
     }
 
     @Test
-    void a_silent_provider_is_asked_on_while_there_is_no_other() {
+    void a_silent_provider_is_retried_while_there_is_no_other() {
         offer(1, id);
         pass(SnapshotReceiver.PROVIDER_NANOS_MAX);
         assertThat(host.said).containsExactly(request(0, PART), request(0, PART));
     }
 
     @Test
-    void what_has_come_is_not_given_up_for_an_offer_that_is_old_or_of_no_use_any_more() {
+    void a_fetch_in_progress_is_not_abandoned_for_a_stale_or_obsolete_offer() {
         offer(1, theirs.put(70, new byte[BYTES]));
         offer(2, theirs.put(60, new byte[10]));
         now += 25 * SECOND;
@@ -128,7 +128,7 @@ class SnapshotReceiverTest {
     }
 
     @Test
-    void a_snapshot_that_is_gone_is_had_from_who_has_the_same_or_else_another_is_begun() {
+    void a_deleted_snapshot_is_fetched_from_another_provider_or_replaced_by_another_offer() {
         SnapshotStore.Id other = theirs.put(60, new byte[10]);
         offer(1, id);
         offer(2, id);
@@ -146,7 +146,7 @@ class SnapshotReceiverTest {
     }
 
     @Test
-    void all_whose_snapshot_was_wrong_are_avoided_for_a_minute() {
+    void every_provider_that_sent_a_corrupt_snapshot_is_avoided_for_a_minute() {
         byte[] wrong = new byte[BYTES];
         wrong[7] = 1;
         for (int from = 1; from <= 2; from++) {
@@ -163,7 +163,7 @@ class SnapshotReceiverTest {
     }
 
     @Test
-    void the_pause_after_a_full_disk_doubles() {
+    void the_retry_delay_after_a_full_disk_doubles() {
         store.full = true;
         offer(1, id);
         now += 5 * SECOND;

@@ -11,26 +11,26 @@ import java.util.List;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 
-/** When a snapshot that could not be read is tried again, and what comes of it. */
+/** Tests the retries of reading a snapshot that was unreadable. */
 class SnapshotRetryTest {
 
-    /** Keeps what is to be installed. */
+    /** Records the snapshots to install. */
     private static final class Installing implements TransferHost {
         final List<SnapshotStore.Id> installed = new ArrayList<>();
 
         @Override
         public void say(int to, Edge edge) {
-            throw new IllegalStateException("there is nothing to say");
+            throw new IllegalStateException("unexpected control message");
         }
 
         @Override
         public boolean sendBulk(int to, Edge.SnapshotChunk chunk) {
-            throw new IllegalStateException("there is nothing to send");
+            throw new IllegalStateException("unexpected snapshot chunk");
         }
 
         @Override
         public void takeSnapshot(boolean again) {
-            throw new IllegalStateException("none is taken");
+            throw new IllegalStateException("unexpected snapshot request");
         }
 
         @Override
@@ -40,7 +40,7 @@ class SnapshotRetryTest {
 
         @Override
         public void tell(Consumer<NodeListener> event) {
-            throw new IllegalStateException("there is nothing to tell");
+            throw new IllegalStateException("unexpected listener event");
         }
     }
 
@@ -50,7 +50,7 @@ class SnapshotRetryTest {
     private final SnapshotRetry retry = new SnapshotRetry(1, 1, store, () -> executed, host, 0);
 
     @Test
-    void a_start_is_followed_by_one_look_when_there_is_nothing_that_could_not_be_read() {
+    void the_store_is_checked_only_once_after_startup_if_no_snapshot_was_unreadable() {
         assertThat(retry.dueNanos()).isEqualTo(PAUSE_NANOS_MIN);
         retry.step(PAUSE_NANOS_MIN - 1);
         assertThat(store.attempts).isZero();
@@ -59,7 +59,7 @@ class SnapshotRetryTest {
         assertThat(retry.dueNanos()).isEqualTo(Long.MAX_VALUE);
     }
 
-    /** A snapshot that a reader has failed over. */
+    /** Adds a snapshot that failed to be read. If {@code still} is true, further reads fail too. */
     private void unread(long slot, boolean still) {
         store.put(slot, new byte[100]);
         store.unread.add(slot);
@@ -69,7 +69,7 @@ class SnapshotRetryTest {
     }
 
     @Test
-    void it_is_tried_with_growing_pauses_until_it_can_be_read_and_then_installed() {
+    void an_unreadable_snapshot_is_retried_with_backoff_and_installed_once_it_can_be_read() {
         unread(20, true);
         List<Long> pauses = new ArrayList<>();
         long now = 0;
@@ -89,7 +89,7 @@ class SnapshotRetryTest {
     }
 
     @Test
-    void what_is_executed_meanwhile_is_not_restored() {
+    void a_snapshot_is_not_restored_if_its_slots_were_executed_in_the_meantime() {
         unread(20, false);
         executed = 20;
         retry.step(retry.dueNanos());
@@ -97,11 +97,11 @@ class SnapshotRetryTest {
     }
 
     @Test
-    void one_that_fails_again_while_it_is_restored_is_tried_later() {
+    void a_snapshot_that_fails_again_during_the_restore_is_retried_later() {
         unread(20, false);
         retry.step(retry.dueNanos());
         assertThat(host.installed).hasSize(1);
-        retry.step(retry.dueNanos()); // there is no other one
+        retry.step(retry.dueNanos()); // No other snapshot is waiting for a retry.
         assertThat(retry.dueNanos()).isEqualTo(Long.MAX_VALUE);
 
         long now = 5 * PAUSE_NANOS_MIN;
@@ -109,18 +109,18 @@ class SnapshotRetryTest {
         retry.begin(now);
         assertThat(retry.dueNanos()).isEqualTo(now + 2 * PAUSE_NANOS_MIN);
         retry.begin(now + 1);
-        assertThat(retry.dueNanos()).as("planned already").isEqualTo(now + 2 * PAUSE_NANOS_MIN);
+        assertThat(retry.dueNanos()).as("a retry is already scheduled").isEqualTo(now + 2 * PAUSE_NANOS_MIN);
         retry.step(retry.dueNanos());
         assertThat(host.installed).hasSize(2);
     }
 
     @Test
-    void the_newest_is_tried_on_after_an_older_one_could_be_read_again() {
+    void the_newest_snapshot_is_still_retried_after_an_older_one_became_readable() {
         unread(10, false);
         unread(20, true);
         retry.step(retry.dueNanos());
         assertThat(host.installed).extracting(SnapshotStore.Id::slot).containsExactly(10L);
-        executed = 10; // nobody calls begin() then
+        executed = 10; // After a successful restore, begin() is not called.
         assertThat(retry.dueNanos()).isLessThan(Long.MAX_VALUE);
 
         retry.step(retry.dueNanos());
@@ -131,7 +131,7 @@ class SnapshotRetryTest {
     }
 
     @Test
-    void the_pauses_are_short_again_once_the_snapshot_is_restored() {
+    void the_backoff_resets_once_the_snapshot_is_restored() {
         unread(20, false);
         retry.step(PAUSE_NANOS_MIN);
         assertThat(retry.dueNanos()).isEqualTo(3 * PAUSE_NANOS_MIN);

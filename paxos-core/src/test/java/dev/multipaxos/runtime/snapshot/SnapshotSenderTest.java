@@ -6,7 +6,7 @@ import dev.multipaxos.spi.SnapshotStore;
 import dev.multipaxos.wire.Edge;
 import org.junit.jupiter.api.Test;
 
-/** What a member that has a snapshot answers to one that needs it. */
+/** Tests how a member with a snapshot responds to a member that needs one. */
 class SnapshotSenderTest {
     private static final long NOW = 100_000_000_000L;
     private static final int PART = 1_000;
@@ -26,7 +26,7 @@ class SnapshotSenderTest {
     }
 
     @Test
-    void a_snapshot_that_ends_at_the_missing_slot_is_offered_and_again_while_it_is_being_sent() {
+    void a_snapshot_that_covers_the_missing_slot_is_offered_and_stays_the_offer_during_its_transfer() {
         sender.onMissing(3, 50);
         request(id, 0, PART);
         store.put(70, new byte[10]);
@@ -37,7 +37,7 @@ class SnapshotSenderTest {
     }
 
     @Test
-    void a_receiver_hears_that_a_damaged_snapshot_is_gone_and_another_is_asked_for_until_there_is_one() {
+    void a_corrupt_snapshot_is_reported_as_gone_and_a_new_one_is_requested_until_it_exists() {
         store.damaged = true;
         request(id, 15_000, PART);
         assertThat(host.said).containsExactly(new Edge.SnapshotGone(TransferJob.named(id)));
@@ -46,10 +46,12 @@ class SnapshotSenderTest {
     }
 
     @Test
-    void a_snapshot_is_let_go_of_when_its_receiver_asks_for_another_or_falls_silent() {
+    void a_snapshot_is_released_when_its_receiver_requests_another_or_times_out() {
         request(id, 0, PART);
         sender.onServed(3, 50, NOW);
-        assertThat(sender.view()).as("it still needs a slot of it").hasSize(1);
+        assertThat(sender.view())
+                .as("the receiver still needs a slot of the snapshot")
+                .hasSize(1);
 
         request(store.put(70, new byte[20_000]), 0, PART);
         assertThat(store.openReaders).isOne();
@@ -59,7 +61,7 @@ class SnapshotSenderTest {
     }
 
     @Test
-    void a_part_that_the_transport_has_not_taken_is_sent_after_a_pause() {
+    void a_part_that_the_transport_rejected_is_sent_after_a_delay() {
         host.isFull = true;
         request(id, 0, PART);
         host.isFull = false;
@@ -72,14 +74,14 @@ class SnapshotSenderTest {
     }
 
     @Test
-    void at_a_low_rate_parts_are_small() {
+    void a_low_rate_limit_reduces_the_part_size() {
         sender = sender(16_000);
         request(id, 0, 20_000);
         assertThat(host.sent.get(0).bytes().length()).isEqualTo(2_000);
     }
 
     @Test
-    void the_listener_hears_of_each_tenth_once() {
+    void the_listener_is_notified_once_per_tenth_of_the_transfer() {
         for (int offset = 0; offset < 20_000; offset += PART) {
             request(id, offset, PART);
         }

@@ -16,7 +16,7 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** Two members that have a snapshot, and one that needs it, with a clock and a network of the test's own. */
+/** Tests transfers between two members that have a snapshot and one that needs it, with a fake clock and network. */
 class SnapshotTransferTest {
     private static final long SECOND = 1_000_000_000;
     private static final int RECEIVER = 3;
@@ -25,7 +25,7 @@ class SnapshotTransferTest {
 
     private record Letter(int from, int to, Edge edge) {}
 
-    /** One member's side: what it asks of its node goes to the test. */
+    /** The fake node of one member. It records calls and routes messages through the test. */
     private final class Host implements TransferHost {
         final int node;
         final List<Boolean> wanted = new ArrayList<>();
@@ -112,7 +112,7 @@ class SnapshotTransferTest {
         return content;
     }
 
-    /** The core asks a member for values that its journal does not have. */
+    /** Simulates a catch-up request to a member whose journal no longer has the requested slots. */
     private void askForLog(int member) {
         SnapshotSender sender = senders[member];
         if (sender != null) {
@@ -121,7 +121,7 @@ class SnapshotTransferTest {
         settle();
     }
 
-    /** Delivers and steps until nothing moves. */
+    /** Delivers messages and runs all members until no message is pending. */
     private void settle() {
         do {
             for (Letter letter = post.poll(); letter != null; letter = post.poll()) {
@@ -155,7 +155,7 @@ class SnapshotTransferTest {
         settle();
     }
 
-    /** Time goes on, and the core asks both members again and again. */
+    /** Advances the time and sends a catch-up request to both providers every second. */
     private void passAsking(int seconds) {
         for (int i = 0; i < seconds; i++) {
             pass(SECOND);
@@ -178,10 +178,10 @@ class SnapshotTransferTest {
     }
 
     @Test
-    void a_snapshot_arrives_as_it_was_written() {
+    void a_snapshot_of_any_size_arrives_unchanged() {
         for (int bytes : new int[] {0, 1, PART - 1, PART, PART + 1, 25_400}) {
             SnapshotStore.Id id = stores[1].put(executed + 50, content(bytes, bytes));
-            pass(0); // it is noticed that something was executed
+            pass(0); // Let the receiver notice that execution has advanced.
             pass(2 * SECOND);
             askForLog(1);
 
@@ -193,18 +193,19 @@ class SnapshotTransferTest {
         assertThat(hosts[RECEIVER].news)
                 .containsSubsequence("started 1", "1 tenths", "5 tenths", "9 tenths", "ended 1 whole");
         assertThat(hosts[1].news).containsSubsequence("started 1", "1 tenths", "9 tenths", "ended 1 whole");
-        assertThat(bytesFrom(1)).as("each byte once").isEqualTo(3 * PART + 1 + 25_400);
+        assertThat(bytesFrom(1)).as("each byte is sent once").isEqualTo(3 * PART + 1 + 25_400);
     }
 
     @Test
-    void a_transfer_that_is_interrupted_anywhere_goes_on_where_it_was() {
+    void an_interrupted_transfer_resumes_at_its_offset() {
         SnapshotStore.Id id = stores[1].put(50, content(1, 12_345));
         int[] parts = {0};
-        lost = letter -> letter.edge() instanceof Edge.SnapshotChunk && ++parts[0] % 2 == 0; // every other one
+        // Every other part is lost.
+        lost = letter -> letter.edge() instanceof Edge.SnapshotChunk && ++parts[0] % 2 == 0;
         pass(2 * SECOND);
         askForLog(1);
         for (int i = 0; i < 60 && installed().isEmpty(); i++) {
-            senders[1] = sender(1, RATE); // and the provider starts again each time
+            senders[1] = sender(1, RATE); // The provider also restarts every second.
             pass(SECOND);
         }
         assertThat(installed()).containsExactly(id);
@@ -213,7 +214,7 @@ class SnapshotTransferTest {
     }
 
     @Test
-    void when_the_provider_dies_another_one_with_the_same_snapshot_goes_on() {
+    void a_transfer_resumes_from_another_provider_with_the_same_snapshot_if_the_first_dies() {
         SnapshotStore.Id id = stores[1].put(50, content(1, 20_000));
         stores[2].put(50, content(1, 20_000));
         int[] parts = {0};
@@ -226,11 +227,11 @@ class SnapshotTransferTest {
             pass(SECOND);
         }
         assertThat(installed()).containsExactly(id);
-        assertThat(bytesFrom(2)).as("only the rest").isEqualTo(15 * PART);
+        assertThat(bytesFrom(2)).as("only the remaining bytes are sent").isEqualTo(15 * PART);
     }
 
     @Test
-    void another_snapshot_is_begun_anew() {
+    void a_transfer_starts_from_scratch_if_the_new_provider_has_a_different_snapshot() {
         stores[1].put(50, content(1, 20_000));
         SnapshotStore.Id other = stores[2].put(50, content(2, 20_000));
         int[] parts = {0};
@@ -244,22 +245,25 @@ class SnapshotTransferTest {
     }
 
     @Test
-    void a_damaged_snapshot_is_told_of_and_had_from_another_member() {
+    void a_corrupt_snapshot_is_reported_and_fetched_from_another_member() {
         stores[1].put(50, content(1, 20_000));
         stores[1].damaged = true;
         SnapshotStore.Id sound = stores[2].put(50, content(1, 20_000));
         pass(2 * SECOND);
         askForLog(1);
-        assertThat(hosts[1].wanted).as("it takes another").containsExactly(true);
+        assertThat(hosts[1].wanted).as("the provider takes a new snapshot").containsExactly(true);
         askForLog(1);
-        assertThat(hosts[1].wanted).as("and offers none before").isNotEmpty().doesNotContain(false);
+        assertThat(hosts[1].wanted)
+                .as("the provider keeps requesting a replacement")
+                .isNotEmpty()
+                .doesNotContain(false);
         passAsking(3);
         assertThat(installed()).containsExactly(sound);
         assertThat(stores[1].openReaders).isZero();
     }
 
     @Test
-    void what_is_not_what_was_offered_is_dropped_and_not_taken_again() {
+    void a_snapshot_that_fails_its_checksum_is_dropped_and_not_fetched_again() {
         stores[1].put(50, content(1, 20_000));
         SnapshotStore.Id sound = stores[2].put(60, content(1, 20_000));
         pass(2 * SECOND);
@@ -274,7 +278,7 @@ class SnapshotTransferTest {
     }
 
     @Test
-    void what_was_damaged_on_the_way_is_tried_again_when_nobody_else_has_anything() {
+    void a_snapshot_corrupted_in_transit_is_fetched_again_later_if_no_other_is_offered() {
         SnapshotStore.Id only = stores[1].put(50, content(1, 20_000));
         pass(2 * SECOND);
         byte[] bytes = stores[1].contents.values().iterator().next();
@@ -288,7 +292,7 @@ class SnapshotTransferTest {
     }
 
     @Test
-    void a_snapshot_that_is_gone_is_begun_anew_from_what_is_there() {
+    void a_transfer_restarts_with_a_newer_snapshot_if_its_snapshot_was_deleted() {
         SnapshotStore.Id old = stores[1].put(50, content(1, 20_000));
         bulkIsFull = true;
         pass(2 * SECOND);
@@ -301,9 +305,9 @@ class SnapshotTransferTest {
         assertThat(installed()).containsExactly(next);
     }
 
-    /** A member that rebuilds what its disk has lost reads the log above that at the same time. */
+    /** A member that rebuilds slots lost from its disk also reads later slots of the log at the same time. */
     @Test
-    void what_is_gone_is_not_offered_to_whom_it_was_sent_before() {
+    void a_deleted_snapshot_is_not_offered_again_to_its_earlier_receiver() {
         SnapshotStore.Id old = stores[1].put(50, content(1, 20_000));
         SnapshotSender sender = sender(1, RATE);
         sender.onMissing(RECEIVER, 9);
@@ -317,7 +321,7 @@ class SnapshotTransferTest {
     }
 
     @Test
-    void a_receiver_is_offered_the_snapshot_that_it_is_getting_however_new_others_are() {
+    void a_receiver_is_offered_the_snapshot_in_transfer_even_if_a_newer_one_exists() {
         SnapshotStore.Id id = stores[1].put(50, content(1, 20_000));
         bulkIsFull = true;
         pass(2 * SECOND);
@@ -330,10 +334,10 @@ class SnapshotTransferTest {
     }
 
     @Test
-    void nothing_is_fetched_while_the_log_goes_on_or_when_it_has_caught_up() {
+    void no_snapshot_is_fetched_while_execution_advances_or_after_the_receiver_has_caught_up() {
         stores[1].put(50, content(1, 20_000));
         for (int i = 0; i < 20; i++) {
-            executed++; // another member has the log
+            executed++; // Another member serves the log.
             pass(SECOND / 2);
             askForLog(1);
         }
@@ -348,11 +352,13 @@ class SnapshotTransferTest {
         assertThat(receiver.view()).isEmpty();
         assertThat(stores[RECEIVER].openWriters).isZero();
         askForLog(1);
-        assertThat(receiver.view()).as("it does not help").isEmpty();
+        assertThat(receiver.view())
+                .as("the snapshot does not cover the next slot")
+                .isEmpty();
     }
 
     @Test
-    void a_full_disk_is_tried_again_later() {
+    void a_fetch_onto_a_full_disk_is_retried_later() {
         SnapshotStore.Id id = stores[1].put(50, content(1, 20_000));
         stores[RECEIVER].full = true;
         passAsking(4);
@@ -360,13 +366,13 @@ class SnapshotTransferTest {
         assertThat(bytesFrom(1)).isZero();
         stores[RECEIVER].full = false;
         askForLog(1);
-        assertThat(receiver.view()).as("not at once").isEmpty();
+        assertThat(receiver.view()).as("the retry is delayed").isEmpty();
         passAsking(20);
         assertThat(installed()).containsExactly(id);
     }
 
     @Test
-    void all_receivers_share_one_rate() {
+    void all_receivers_share_one_rate_limit() {
         long rate = 100_000;
         stores[1].put(50, content(1, 10_000_000));
         senders[1] = sender(1, rate);
@@ -377,7 +383,7 @@ class SnapshotTransferTest {
         for (int i = 0; i < 1_000; i++) {
             SnapshotSender sender = senders[1];
             if (sender != null) {
-                for (int ahead = 0; ahead < 4; ahead++) { // a second receiver, who is never satisfied
+                for (int ahead = 0; ahead < 4; ahead++) { // A second receiver requests parts continuously.
                     sender.onRequest(2, new Edge.SnapshotRequest(name, (i * 4L + ahead) * PART, PART), now);
                 }
             }
@@ -404,7 +410,7 @@ class SnapshotTransferTest {
     }
 
     @Test
-    void what_a_receiver_will_need_is_kept_until_it_has_it_or_is_silent() {
+    void the_log_that_a_receiver_needs_is_kept_until_it_is_served_or_the_receiver_times_out() {
         SnapshotSender sender = sender(1, RATE);
         senders[1] = sender;
         SnapshotStore.Id id = stores[1].put(50, content(1, 20_000));
@@ -414,7 +420,7 @@ class SnapshotTransferTest {
         assertThat(installed()).containsExactly(id);
         assertThat(sender.lowestNeeded(0)).isEqualTo(51);
 
-        for (int i = 0; i < 20; i++) { // the state machine takes its time
+        for (int i = 0; i < 20; i++) { // The restore takes a long time.
             pass(5 * SECOND);
         }
         assertThat(sender.lowestNeeded(0)).isEqualTo(51);
@@ -425,7 +431,9 @@ class SnapshotTransferTest {
         sender.onServed(RECEIVER, 80, now);
         assertThat(sender.lowestNeeded(0)).isEqualTo(80);
         assertThat(sender.lowestNeeded(80)).isEqualTo(80);
-        assertThat(sender.lowestNeeded(81)).as("it is let go of").isEqualTo(Long.MAX_VALUE);
+        assertThat(sender.lowestNeeded(81))
+                .as("a receiver below the lowest retained slot is ignored")
+                .isEqualTo(Long.MAX_VALUE);
         assertThat(stores[1].openReaders).isZero();
 
         pass(SnapshotSender.SILENT_NANOS_MAX - 1);
@@ -435,7 +443,7 @@ class SnapshotTransferTest {
     }
 
     @Test
-    void a_receiver_that_reads_the_log_instead_is_sent_nothing_more_and_the_transfer_has_ended() {
+    void a_transfer_ends_when_its_receiver_catches_up_from_the_log_instead() {
         SnapshotSender sender = sender(1, RATE);
         senders[1] = sender;
         SnapshotStore.Id id = stores[1].put(50, content(1, 20_000));
@@ -444,7 +452,7 @@ class SnapshotTransferTest {
         askForLog(1);
         assertThat(sender.view()).hasSize(1);
 
-        executed = id.slot(); // from another member
+        executed = id.slot(); // The slots came from another member.
         sender.onServed(RECEIVER, 51, now);
         assertThat(sender.view()).isEmpty();
         assertThat(stores[1].openReaders).isZero();
@@ -457,7 +465,7 @@ class SnapshotTransferTest {
     }
 
     @Test
-    void a_member_without_a_snapshot_that_helps_has_one_taken() {
+    void a_member_without_a_recent_enough_snapshot_takes_one() {
         askForLog(1);
         assertThat(hosts[1].wanted).containsExactly(false);
         stores[1].put(50, content(1, 10));
@@ -468,7 +476,7 @@ class SnapshotTransferTest {
     }
 
     @Test
-    void parts_of_another_snapshot_or_of_nobody_who_was_asked_are_ignored() {
+    void parts_with_the_wrong_sender_offset_or_snapshot_are_ignored() {
         SnapshotStore.Id id = stores[1].put(50, content(1, 5_000));
         bulkIsFull = true;
         pass(2 * SECOND);

@@ -12,16 +12,16 @@ import java.util.TreeSet;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
-/** Snapshots of one group that can be damaged or unreadable, and a disk that can be full. */
+/** An in-memory snapshot store for one group. It can simulate corrupt or unreadable snapshots and a full disk. */
 final class SnapshotsInMemory implements SnapshotStore {
-    final Map<Long, Id> ids = new TreeMap<>(); // by slot
+    final Map<Long, Id> ids = new TreeMap<>(); // The key is the slot.
     final Map<Id, byte[]> contents = new java.util.HashMap<>();
     boolean full;
     boolean damaged;
-    final Set<Long> unreadable = new TreeSet<>(); // the slots
-    final TreeSet<Long> unread = new TreeSet<>(); // a reader has found that
-    int attempts; // to read again
-    private boolean spoilt; // and somebody knows it
+    final Set<Long> unreadable = new TreeSet<>(); // The slots of snapshots that cannot be read.
+    final TreeSet<Long> unread = new TreeSet<>(); // The slots of snapshots whose read has failed.
+    int attempts; // The number of readAgain calls.
+    private boolean spoilt; // Whether a reader has detected the corruption.
     int openReaders;
     int openWriters;
     boolean dismissed;
@@ -29,7 +29,7 @@ final class SnapshotsInMemory implements SnapshotStore {
     boolean settleFails;
 
     @Nullable
-    Id tried; // the one that is on trial
+    Id tried; // The unverified snapshot.
 
     Id put(long slot, byte[] content) {
         CRC32C crc = new CRC32C();

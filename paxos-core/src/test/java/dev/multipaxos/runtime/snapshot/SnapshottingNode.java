@@ -48,10 +48,13 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
-/** The parts of a node that take its snapshots and trim its journal. The test's thread does the work of them all. */
+/** The components of a node that take snapshots and trim the journal, all run on the test's thread. */
 final class SnapshottingNode implements SnapshotEvents, ExecutionEvents {
 
-    /** A snapshot is due after 1,000 bytes, and a trial lasts for 1,500, or for 5,500 while none was restored. */
+    /**
+     * A snapshot is due after 1,000 bytes of journal. It stays unverified for 1,500 bytes, or for 5,500 if no snapshot
+     * has been restored yet.
+     */
     static final Retention RETENTION = Retention.defaults()
             .withSnapshotEveryBytes(1_000)
             .withKeepBytes(500)
@@ -59,10 +62,10 @@ final class SnapshottingNode implements SnapshotEvents, ExecutionEvents {
 
     static final Past NEW = new Past(Snapshots.View.NONE, 0, 0, 0, -1);
 
-    /** What the storage was told to let go of. */
+    /** The arguments of a trim call to the storage. */
     record Trim(long upTo, long keepBytes) {}
 
-    /** A state machine without a state. */
+    /** A stateless state machine. */
     static class Stateless implements StateMachine<Bytes, Bytes> {
         @Override
         public Bytes apply(Context at, Bytes command) {
@@ -79,11 +82,11 @@ final class SnapshottingNode implements SnapshotEvents, ExecutionEvents {
     }
 
     final List<Trim> trims = new ArrayList<>();
-    final List<Long> taken = new ArrayList<>(); // the slots, as the listener has heard them
-    final List<Long> installed = new ArrayList<>(); // the same
-    final List<Long> covered = new ArrayList<>(); // up to which the core has heard that the log is stood for
+    final List<Long> taken = new ArrayList<>(); // The slots reported by snapshotTaken.
+    final List<Long> installed = new ArrayList<>(); // The slots reported by snapshotInstalled.
+    final List<Long> covered = new ArrayList<>(); // The slots reported to the core as covered by a snapshot.
     final SnapshotJob job;
-    long needed = Long.MAX_VALUE; // the lowest slot that a member needs behind the snapshot that it is being sent
+    long needed = Long.MAX_VALUE; // The lowest slot that a snapshot receiver will need after its snapshot.
 
     private final Mailbox<SnapshottingNode> mailbox = new Mailbox<>(100);
     private final Applier apply;
@@ -129,7 +132,7 @@ final class SnapshottingNode implements SnapshotEvents, ExecutionEvents {
         snapshots = new Snapshots(1, retention, past, apply, job, writer, trim, event -> event.accept(listener));
     }
 
-    /** {@return the past of a node that begins with a snapshot, which it has read to its end} */
+    /** {@return the initial state of a node that started from a snapshot and read it completely} */
     static Past restored(long slot, long trimmedUpTo) {
         return new Past(new Snapshots.View(slot, 77), 0, trimmedUpTo, slot, -1);
     }
@@ -159,13 +162,13 @@ final class SnapshottingNode implements SnapshotEvents, ExecutionEvents {
         runApplier();
     }
 
-    /** The journal says that all slots up to this one are chosen. */
+    /** Records in the journal that all slots up to the given one are chosen. */
     void vouchFor(long slot) throws StorageException {
         journal.append(new Record.ChosenUpTo(slot), Ballot.ZERO);
         writeJournal();
     }
 
-    /** The journal grows, and the node does what is due. */
+    /** Grows the journal and runs the tasks that become due. */
     void grow(long bytes) throws StorageException {
         position += bytes;
         writeJournal();
@@ -177,7 +180,7 @@ final class SnapshottingNode implements SnapshotEvents, ExecutionEvents {
         work();
     }
 
-    /** The application asks for a snapshot, of which nothing is done yet. */
+    /** Requests a snapshot as the application would, without running any task yet. */
     CompletableFuture<Long> ask() {
         Room room = new Room(10, 1_000);
         assertThat(room.enter(1, 0)).isTrue();
@@ -186,7 +189,7 @@ final class SnapshottingNode implements SnapshotEvents, ExecutionEvents {
         return call.future();
     }
 
-    /** Executes up to a slot, and has a snapshot of that taken. */
+    /** Executes up to the given slot and takes a snapshot there. */
     void snapshotAt(long slot) throws StorageException {
         executeUpTo(slot);
         CompletableFuture<Long> answer = ask();
@@ -194,12 +197,12 @@ final class SnapshottingNode implements SnapshotEvents, ExecutionEvents {
         assertThat(answer).isCompletedWithValue(slot);
     }
 
-    /** Does all that was begun, and what follows from it. */
+    /** Runs all pending tasks, including those that they trigger. */
     void work() throws StorageException {
         int turns = 0;
         List<Mail<? super SnapshottingNode>> mail;
         do {
-            assertThat(++turns).as("it comes to rest").isLessThan(10);
+            assertThat(++turns).as("the node becomes idle").isLessThan(10);
             runApplier();
             job.writeNext();
             mail = mailbox.drain();

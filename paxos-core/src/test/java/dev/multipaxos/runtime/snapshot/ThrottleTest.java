@@ -8,7 +8,7 @@ class ThrottleTest {
     private static final long SECOND = 1_000_000_000;
 
     @Test
-    void it_says_when_what_was_used_too_much_is_made_up_for() {
+    void the_throttle_reports_when_it_opens_again_after_an_overdraft() {
         Throttle throttle = new Throttle(1_000, SECOND);
         assertThat(throttle.opensNanos(SECOND)).isEqualTo(SECOND);
         throttle.take(100);

@@ -14,12 +14,12 @@ import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** The log stays beside a snapshot of which nobody knows yet whether it can be restored. */
+/** Tests that the log is kept while a snapshot is unverified, that is, not yet known to be restorable. */
 class TrialTest {
 
     private final SnapshotsInMemory store = new SnapshotsInMemory();
 
-    /** Takes a snapshot, which counts as soon as the journal has grown by more than so much. */
+    /** Takes a snapshot and asserts that it is promoted as soon as the journal has grown by more than {@code bytes}. */
     private void assertTrialLasts(SnapshottingNode node, long bytes) throws StorageException {
         node.snapshotAt(20);
         node.grow(bytes);
@@ -31,7 +31,7 @@ class TrialTest {
     }
 
     @Test
-    void a_trial_is_long_while_no_snapshot_was_restored_and_there_is_no_second_one() throws Exception {
+    void before_any_restore_only_the_first_snapshot_has_a_long_verification_period() throws Exception {
         SnapshottingNode node = new SnapshottingNode(store, RETENTION, NEW);
         assertTrialLasts(node, 5_500);
         node.snapshotAt(21);
@@ -39,18 +39,18 @@ class TrialTest {
     }
 
     @Test
-    void after_a_start_from_a_snapshot_it_lasts_as_long_as_the_log_would_have_stayed() throws Exception {
+    void after_a_start_from_a_snapshot_the_verification_period_equals_the_normal_log_retention() throws Exception {
         assertTrialLasts(new SnapshottingNode(store, RETENTION, restored(5, 5)), 1_500);
     }
 
     @Test
-    void a_snapshot_that_was_restored_proves_nothing_if_a_later_one_was_dismissed() throws Exception {
+    void the_verification_period_stays_long_after_a_restore_if_a_later_snapshot_was_discarded() throws Exception {
         store.dismissed = true;
         assertTrialLasts(new SnapshottingNode(store, RETENTION, restored(5, 5)), 5_500);
     }
 
     @Test
-    void it_ends_when_the_disk_has_little_room() throws Exception {
+    void an_unverified_snapshot_is_promoted_when_disk_space_is_low() throws Exception {
         SnapshottingNode node = new SnapshottingNode(store, RETENTION, NEW);
         node.snapshotAt(5);
         node.snapshots().onRoom(false);
@@ -64,7 +64,7 @@ class TrialTest {
     }
 
     @Test
-    void it_ends_when_a_member_needs_a_snapshot() throws Exception {
+    void an_unverified_snapshot_is_promoted_when_a_member_needs_a_snapshot() throws Exception {
         SnapshottingNode node = new SnapshottingNode(store, RETENTION, NEW);
         node.executeUpTo(5);
         node.snapshots().want(false);
@@ -73,7 +73,7 @@ class TrialTest {
     }
 
     @Test
-    void a_snapshot_that_cannot_be_made_to_count_is_replaced_and_the_log_stays_until_then() throws Exception {
+    void a_snapshot_that_cannot_be_promoted_is_replaced_and_the_log_is_kept_until_then() throws Exception {
         SnapshottingNode node = new SnapshottingNode(store, RETENTION.withSnapshotEveryBytes(0), NEW);
         node.snapshotAt(5);
         store.settleFails = true;
@@ -87,7 +87,7 @@ class TrialTest {
     }
 
     @Test
-    void once_restore_has_failed_the_log_stays_whatever_room_it_takes() throws Exception {
+    void after_a_failed_restore_the_log_is_kept_even_if_disk_space_is_low() throws Exception {
         store.dismissed = true;
         store.restoreFailed = true;
         SnapshottingNode node = new SnapshottingNode(store, RETENTION, NEW);
@@ -98,7 +98,7 @@ class TrialTest {
     }
 
     @Test
-    void a_members_snapshot_that_is_read_to_its_end_proves_restore_though_that_has_failed_before() throws Exception {
+    void a_completely_read_peer_snapshot_proves_that_restore_works_despite_an_earlier_failure() throws Exception {
         store.dismissed = true;
         store.restoreFailed = true;
         SnapshottingNode node = new SnapshottingNode(store, RETENTION, NEW);
@@ -107,16 +107,19 @@ class TrialTest {
     }
 
     @Test
-    void a_state_that_may_lack_something_is_not_written_while_the_log_has_everything() throws Exception {
+    void a_possibly_incomplete_state_is_not_snapshotted_during_the_verification_period() throws Exception {
         SnapshottingNode node = new SnapshottingNode(store, RETENTION, NEW);
         node.snapshots().onInstalled(new Snapshots.View(12, 77, 1));
         node.snapshotAt(20);
         assertThat(node.taken).isEmpty();
         node.grow(5_501);
-        assertThat(node.taken).as("the trial is over").containsExactly(20L);
+        assertThat(node.taken).as("the verification period is over").containsExactly(20L);
     }
 
-    /** A start has left a byte unread of the snapshot of slot 5, which is on trial; that of slot 3 counts. */
+    /**
+     * Creates a node whose startup left one byte of the unverified snapshot of slot 5 unread. The snapshot of slot 3 is
+     * verified.
+     */
     private SnapshottingNode startedInPart(long installedUpTo) throws StorageException {
         store.put(3, new byte[10]);
         store.tried = store.put(5, new byte[10]);
@@ -129,13 +132,17 @@ class TrialTest {
     }
 
     @Test
-    void a_snapshot_that_a_start_has_read_in_part_is_dismissed_and_the_log_behind_the_last_stays() throws Exception {
+    void a_snapshot_read_only_in_part_at_startup_is_discarded_and_the_log_after_the_previous_one_stays()
+            throws Exception {
         SnapshottingNode node = startedInPart(4);
         assertThat(store.ids).containsOnlyKeys(3L);
         assertThat(node.trimmedUpTo()).isEqualTo(3);
     }
 
-    /** The log is trimmed up to slot 3, and the snapshot of that has so many of its ten bytes. */
+    /**
+     * Ends the verification with the log trimmed up to slot 3, whose snapshot has {@code bytes} of its ten bytes left.
+     * Returns the slot of the snapshot that is then in use.
+     */
     private long countingBehindATrim(int bytes) {
         store.contents.put(store.put(3, new byte[10]), new byte[bytes]);
         store.tried = store.put(5, new byte[10]);
@@ -143,14 +150,14 @@ class TrialTest {
     }
 
     @Test
-    void a_snapshot_that_a_start_has_read_in_part_is_dismissed_behind_a_trim_only_if_the_last_is_whole() {
+    void after_a_trim_a_partly_read_snapshot_is_discarded_only_if_the_previous_one_is_intact() {
         assertThat(countingBehindATrim(10)).isEqualTo(3);
         assertThat(countingBehindATrim(9)).isEqualTo(5);
         assertThat(store.openReaders).isZero();
     }
 
     @Test
-    void a_snapshot_that_a_start_has_read_in_part_counts_if_the_log_never_had_what_is_in_it() throws Exception {
+    void a_partly_read_snapshot_is_promoted_if_the_log_never_contained_its_slots() throws Exception {
         SnapshottingNode node = startedInPart(5);
         assertThat(store.latest(1)).isEqualTo(store.ids.get(5L)).isNotNull();
         assertThat(node.trimmedUpTo()).isEqualTo(5);
@@ -158,7 +165,7 @@ class TrialTest {
 
     @Test
     @Timeout(60)
-    void none_is_written_on_trial_before_the_journal_says_that_its_slots_are_chosen() throws Exception {
+    void an_unverified_snapshot_is_written_only_after_the_journal_records_its_slots_as_chosen() throws Exception {
         SnapshottingNode node = new SnapshottingNode(store, RETENTION, NEW);
         node.executeUpTo(5);
         node.vouchFor(4);
@@ -185,7 +192,7 @@ class TrialTest {
 
     @Test
     @Timeout(60)
-    void the_thread_that_writes_is_woken_for_the_end_of_a_trial_and_for_its_own() throws Exception {
+    void the_snapshot_thread_is_woken_for_a_promotion_and_for_shutdown() throws Exception {
         SnapshottingNode node = new SnapshottingNode(store, RETENTION, NEW);
         node.snapshotAt(5);
         FutureTask<Boolean> settling = waitingStep(node.job);

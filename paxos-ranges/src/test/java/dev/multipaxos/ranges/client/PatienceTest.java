@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The pauses of an operation stay random and bounded after hundreds of attempts. */
+/** Tests that retry delays stay random and bounded after hundreds of attempts. */
 class PatienceTest implements Groups {
 
     private static final long MILLI = 1_000_000;

@@ -5,7 +5,10 @@ import dev.multipaxos.ranges.proto.RangesProto.Request;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
-/** Groups that answer at once as a test says, and a time that passes only when the test or a sleeper moves it. */
+/**
+ * Fake groups that respond immediately according to a script. Time advances only when the test sets it or a caller
+ * sleeps.
+ */
 public final class ScriptedGroups implements Groups {
 
     public long nanos;

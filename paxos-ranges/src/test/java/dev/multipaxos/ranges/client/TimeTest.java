@@ -19,7 +19,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-/** A client that borrows a clock with a bound of 1 ms. */
+/** Tests a client that gets the time from a host whose clock has an error bound of 1 ms. */
 class TimeTest {
 
     private static final long WRITTEN_MICROS = 50_000;
@@ -28,7 +28,7 @@ class TimeTest {
     private final ScriptedGroups groups = new ScriptedGroups(this::answer);
     private final Caller caller = new Caller(groups, null, Duration.ofSeconds(10));
 
-    /** There is one range, and what is read there was written by a client that still waits for its timestamp. */
+    /** Simulates a single range. Every read finds a write whose client is still in its commit wait. */
     private CompletableFuture<Answer.Builder> answer(Request question) {
         Answer.Builder answer = Answer.newBuilder();
         return switch (question.getKindCase()) {
@@ -40,7 +40,7 @@ class TimeTest {
         };
     }
 
-    /** The answer is made at the end of its trip. */
+    /** Returns the time as of the end of the round trip. */
     private CompletableFuture<Answer.Builder> tellTime() {
         groups.nanos += (tripsMillis.size() > 1 ? tripsMillis.remove() : tripsMillis.element()) * 1_000_000;
         long micros = groups.nanos / 1_000;
@@ -56,19 +56,19 @@ class TimeTest {
     }
 
     @Test
-    void the_time_of_a_slow_answer_is_asked_for_again() {
+    void the_time_is_requested_again_after_a_slow_response() {
         tripsMillis.addAll(List.of(3_000L, 1L));
         assertThat(stampAheadMicros()).isEqualTo(1_000 + 1_200);
     }
 
     @Test
-    void a_client_that_is_far_away_gets_a_wider_bound() {
+    void a_client_with_a_long_round_trip_gets_a_wider_bound() {
         tripsMillis.add(300L);
         assertThat(stampAheadMicros()).isEqualTo(1_000 + 360_000);
     }
 
     @Test
-    void a_view_ends_when_what_it_has_seen_is_surely_past() {
+    void a_view_ends_only_after_the_timestamps_it_has_read_are_certainly_in_the_past() {
         tripsMillis.add(0L);
         Sight view = new RangeClient(caller).view();
         view.read(Span.ALL, 1).thenCompose(page -> view.end()).join();
@@ -76,14 +76,14 @@ class TimeTest {
     }
 
     @Test
-    void so_does_a_single_read() {
+    void a_single_read_returns_only_after_its_timestamp_is_certainly_in_the_past() {
         tripsMillis.add(0L);
         new RangeClient(caller).get(ByteString.EMPTY).join();
         assertThat(groups.nanos / 1_000).isGreaterThan(WRITTEN_MICROS + 1_000);
     }
 
     @Test
-    void a_host_that_cannot_tell_the_time_says_why() {
+    void a_clock_failure_on_the_host_reaches_the_client_with_its_reason() {
         DirectoryMachine directory = new DirectoryMachine(() -> {
             throw new RangesException.WrongClock("chronyd is away");
         });
@@ -94,7 +94,7 @@ class TimeTest {
     }
 
     @Test
-    void answers_that_stay_slow_are_refused() {
+    void getting_the_time_fails_if_the_responses_stay_slow() {
         tripsMillis.add(3_000L);
         assertThatThrownBy(this::stampAheadMicros).hasMessageContaining("3000 ms to tell the time");
     }

@@ -32,7 +32,9 @@ import java.util.HexFormat;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Commands and snapshots of format 1 keep their bytes, since logs and snapshots outlive a version. */
+/**
+ * Tests that the encoding of commands and snapshots in format 1 never changes, because later versions must read them.
+ */
 class FormatsTest {
 
     private static final Transfer SPLIT = Transfer.newBuilder()
@@ -93,7 +95,7 @@ class FormatsTest {
             Request.newBuilder().setMerge(Border.newBuilder().setKey(bytes("m"))));
 
     @Test
-    void commands_and_snapshots_are_as_they_were() throws IOException {
+    void commands_and_snapshots_match_the_golden_file() throws IOException {
         List<String> lines = new ArrayList<>();
         run(new LocalRange(1).machine, RANGE_COMMANDS, lines);
         run(new LocalRange(2).machine, RANGE_COMMANDS.subList(10, 12), lines);
@@ -119,7 +121,7 @@ class FormatsTest {
     }
 
     @Test
-    void a_snapshot_of_a_later_format_is_refused_by_name() {
+    void a_snapshot_of_a_later_format_is_refused_with_its_format_number() {
         assertThatThrownBy(() -> new LocalRange(1).machine.restore(new ByteArrayInputStream(new byte[] {2, 8, 2})))
                 .isInstanceOf(IOException.class)
                 .hasMessageContaining("has format 2");

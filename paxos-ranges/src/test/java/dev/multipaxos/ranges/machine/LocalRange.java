@@ -23,7 +23,7 @@ import java.time.temporal.ChronoUnit;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** One member of a range, and a log whose time the test sets. */
+/** One replica of a range, with a log time that the test controls. */
 final class LocalRange implements StateMachine.Context {
 
     static final long SECOND = 1_000_000;
@@ -66,13 +66,13 @@ final class LocalRange implements StateMachine.Context {
         return answer.getTimestamp();
     }
 
-    /** Lets time pass, and tells the range. */
+    /** Advances the log time and applies a command so that the range sees the new time. */
     void pass(long seconds) {
         micros += seconds * SECOND;
         apply(Request.newBuilder().setHear(Nothing.getDefaultInstance()));
     }
 
-    /** Reads a key at a timestamp, or with 0 the newest. */
+    /** Reads a key at a timestamp. Timestamp 0 reads the newest version. */
     Answer read(String key, long at) {
         return query(Request.newBuilder()
                 .setRead(Read.newBuilder().setKeys(Span.of(bytes(key)).toKeys()).setAt(at)));

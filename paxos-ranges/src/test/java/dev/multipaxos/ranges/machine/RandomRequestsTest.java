@@ -24,7 +24,10 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Whatever can be decoded is answered, and a member that was restored answers as one that was not. */
+/**
+ * Tests that every decodable request gets a response, and that a restored replica responds like one that was never
+ * restored.
+ */
 class RandomRequestsTest {
 
     private static final long[] NUMBERS = {0, 0, 1, 1, 1, 2, 2, 3, -1, LocalRange.BEGIN, Long.MAX_VALUE, Long.MIN_VALUE
@@ -35,7 +38,7 @@ class RandomRequestsTest {
             .toList();
 
     @Test
-    void a_range_never_throws_and_its_snapshot_has_everything() throws IOException {
+    void a_range_never_throws_and_its_snapshot_preserves_its_complete_state() throws IOException {
         for (long seed = 1; seed <= 40; seed++) {
             String name = GroupNames.of(seed % 4 == 0 ? 2 : 1);
             compare(seed, () -> new RangeMachine(name, Optional::empty));
@@ -43,7 +46,7 @@ class RandomRequestsTest {
     }
 
     @Test
-    void the_directory_never_throws_and_its_snapshot_has_everything() throws IOException {
+    void the_directory_never_throws_and_its_snapshot_preserves_its_complete_state() throws IOException {
         for (long seed = 1; seed <= 40; seed++) {
             compare(seed, () -> new DirectoryMachine(Interval::getDefaultInstance));
         }
@@ -101,7 +104,7 @@ class RandomRequestsTest {
     }
 
     @Test
-    void what_is_no_request_is_refused_before_it_enters_a_log() {
+    void malformed_requests_are_rejected_before_they_enter_the_log() {
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> Messages.REQUESTS.decode(Bytes.utf8("hello")))
                 .withMessageContaining("no request of ranges");

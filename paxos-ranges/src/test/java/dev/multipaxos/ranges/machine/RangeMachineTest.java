@@ -23,13 +23,13 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** What one range does over time and at its limits. The rules of commits are shown by the model in the test kit. */
+/** Tests a single range over time and at its limits. The model in the test kit checks the commit rules. */
 class RangeMachineTest {
 
     private final LocalRange range = new LocalRange(GroupNames.FIRST);
 
     @Test
-    void a_version_can_be_read_for_a_minute_and_then_takes_no_memory() {
+    void an_old_version_can_be_read_for_a_minute_and_is_then_collected() {
         long first = range.put("a", "1");
         range.put("b", "1");
         range.put("a", "2");
@@ -47,7 +47,7 @@ class RangeMachineTest {
     }
 
     @Test
-    void a_key_that_is_overwritten_all_the_time_does_not_fill_the_heap() {
+    void a_key_that_is_overwritten_continuously_does_not_fill_the_heap() {
         String value = "x".repeat(1 << 20);
         List<Long> written =
                 IntStream.range(0, 100).mapToObj(count -> range.put("a", value)).toList();
@@ -58,7 +58,7 @@ class RangeMachineTest {
     }
 
     @Test
-    void a_span_that_is_held_for_reading_keeps_writers_out_beyond_a_span_within_it() {
+    void a_span_held_for_reading_blocks_writers_even_past_the_end_of_a_nested_span() {
         Part.Builder part = Part.newBuilder();
         Stream.of(keys("c", "d"), keys("b", "f"), keys("h", "i"))
                 .forEach(keys -> part.addReadsBuilder().setKeys(keys));
@@ -88,7 +88,7 @@ class RangeMachineTest {
     }
 
     @Test
-    void a_time_more_than_five_seconds_ahead_of_the_log_is_refused_and_not_heard() {
+    void a_timestamp_more_than_five_seconds_ahead_of_the_log_is_refused_and_does_not_move_the_clock() {
         Request.Builder commit = Request.newBuilder().setCommit(writing("a", "1"));
         Answer refused = range.apply(commit.setTime(range.micros + 5 * SECOND + 1));
         assertThat(refused.getStatus()).isEqualTo(Status.AHEAD);
@@ -98,7 +98,7 @@ class RangeMachineTest {
     }
 
     @Test
-    void a_clock_that_was_dragged_ahead_goes_on_and_loses_its_lead() {
+    void a_clock_that_was_pushed_ahead_advances_more_slowly_until_log_time_catches_up() {
         long ahead = range.micros + 100 * SECOND;
         range.apply(Request.newBuilder().setSeen(ahead).setHear(Nothing.getDefaultInstance()));
         IntStream.range(0, 10).forEach(second -> range.pass(1));
@@ -108,7 +108,7 @@ class RangeMachineTest {
     }
 
     @Test
-    void a_page_ends_at_its_size_or_after_many_deletions_and_says_where_to_go_on() {
+    void a_page_ends_at_its_size_limit_or_after_many_deletions_and_returns_the_next_key() {
         IntStream.range(0, 4).forEach(key -> range.put("a" + key, "x".repeat(Reads.PAGE_BYTES / 2)));
         IntStream.rangeClosed(0, Reads.EXAMINED_MAX).forEach(key -> range.put("b" + (100_000 + key), null));
         Read.Builder read = Read.newBuilder().setLimit(100);
@@ -123,7 +123,7 @@ class RangeMachineTest {
     }
 
     @Test
-    void a_cache_is_told_the_changed_and_held_keys_or_that_there_are_too_many() {
+    void a_changes_query_returns_the_changed_and_held_keys_unless_there_are_too_many() {
         long since = range.put("a", "1");
         range.put("b", "1");
         range.apply(Request.newBuilder().setPrepare(Prepare.newBuilder().setPart(writing("c", "1"))));
@@ -136,7 +136,7 @@ class RangeMachineTest {
     }
 
     @Test
-    void the_middle_halves_bytes_or_calls_and_a_hot_key_alone_has_none() {
+    void the_split_point_halves_bytes_or_calls_and_a_single_hot_key_yields_none() {
         IntStream.range(0, 10).forEach(key -> range.put("k" + key, "1"));
         assertThat(range.describe(Measure.BYTES).getMiddle()).isEqualTo(bytes("k5"));
 
@@ -148,7 +148,7 @@ class RangeMachineTest {
     }
 
     @Test
-    void some_digest_notices_a_changed_value_wherever_it_is() {
+    void a_changed_value_at_any_position_is_eventually_detected_by_a_digest() {
         for (int changed : new int[] {0, 2_500, 4_999}) {
             LocalRange one = new LocalRange(GroupNames.FIRST);
             LocalRange other = new LocalRange(GroupNames.FIRST);

@@ -15,7 +15,7 @@ import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** Transfers whose steps come slowly, twice or late. */
+/** Tests key transfers whose steps are slow, duplicated or late. */
 class TransferStepsTest {
 
     private static final Transfer SPLIT = Transfer.newBuilder()
@@ -37,7 +37,7 @@ class TransferStepsTest {
         giver.apply(Request.newBuilder().setOffer(SPLIT));
     }
 
-    /** Copies what is above a timestamp. {@return the first piece} */
+    /** Copies the versions newer than the given timestamp, and returns the first piece. */
     private Answer copy(long since) {
         Export.Builder export = Export.newBuilder().setTransfer(1).setSince(since);
         Answer first = giver.query(Request.newBuilder().setExport(export));
@@ -88,7 +88,7 @@ class TransferStepsTest {
     }
 
     @Test
-    void versions_that_the_giver_has_removed_early_are_not_taken_for_absent_by_the_receiver() {
+    void versions_that_the_source_collected_early_are_reported_as_forgotten_by_the_target() {
         String value = "x".repeat(1 << 20);
         long first = giver.put("x", "1");
         giver.put("x", "2");
@@ -99,7 +99,7 @@ class TransferStepsTest {
     }
 
     @Test
-    void sealed_keys_can_be_viewed_as_they_were_and_nothing_else() {
+    void sealed_keys_can_be_read_only_at_timestamps_before_the_seal() {
         long written = giver.put("x", "1");
         begin();
         giver.apply(Request.newBuilder().setSeal(1));
@@ -110,7 +110,7 @@ class TransferStepsTest {
     }
 
     @Test
-    void the_steps_of_a_transfer_that_has_ended_do_nothing() {
+    void late_steps_of_a_finished_transfer_have_no_effect() {
         giver.put("x", "1");
         begin();
         Answer piece = copy(0);
@@ -130,7 +130,7 @@ class TransferStepsTest {
     }
 
     @Test
-    void a_group_that_a_late_driver_has_created_again_gets_no_keys() {
+    void a_group_recreated_by_a_late_driver_receives_no_keys() {
         taker.apply(Request.newBuilder().setExpect(arrival(8)));
         taker.apply(Request.newBuilder().setOpen(arrival(7)));
         assertThat(taker.read("x", 0).getStatus()).isEqualTo(Status.MOVED);

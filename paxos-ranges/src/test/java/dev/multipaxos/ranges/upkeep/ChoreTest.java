@@ -20,7 +20,7 @@ class ChoreTest {
     }
 
     @Test
-    void work_that_has_failed_or_thrown_hundreds_of_times_is_retried_at_the_next_tick_and_never_overlaps() {
+    void a_task_that_keeps_failing_is_retried_at_the_next_tick_and_attempts_never_overlap() {
         for (int failures = 0; failures < 300; failures++) {
             chore.run(this::attempt);
             chore.run(this::attempt);

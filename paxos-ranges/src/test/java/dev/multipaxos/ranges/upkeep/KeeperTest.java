@@ -19,7 +19,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-/** What the leader of a range does that the directory has let go of. */
+/** Tests the leader of a range that the directory no longer lists. */
 class KeeperTest implements Hosting {
 
     private final Summary.Builder summary = Summary.newBuilder().setKeys(Span.NONE.toKeys());
@@ -53,7 +53,7 @@ class KeeperTest implements Hosting {
 
     @Override
     public CompletableFuture<?> create(int group) {
-        throw new AssertionError("a keeper creates nothing");
+        throw new AssertionError("range maintenance must not create a group");
     }
 
     @Override
