@@ -69,7 +69,7 @@ class ApplierTest {
         @Override
         public Snapshot snapshot() {
             if (broken) {
-                throw new IllegalArgumentException("no picture today");
+                throw new IllegalArgumentException("cannot capture");
             }
             Bytes captured = applied;
             return out -> out.write(captured.toArray());
@@ -261,7 +261,7 @@ class ApplierTest {
         assertThat(work())
                 .anyMatch(mail -> mail instanceof Applier.NotCaptured failed
                         && failed.slot() == 3
-                        && "no picture today".equals(failed.why().getMessage()));
+                        && "cannot capture".equals(failed.why().getMessage()));
         assertThat(apply.executedUpTo()).isEqualTo(4);
         assertThat(job.hasWork()).isFalse();
     }
@@ -355,7 +355,7 @@ class ApplierTest {
                 new Echo() {
                     @Override
                     public void restore(InputStream in) throws IOException {
-                        throw new IOException("half of it is in");
+                        throw new IOException("restore failed midway");
                     }
                 },
                 Codec.bytes(),
@@ -365,7 +365,7 @@ class ApplierTest {
         assertThatThrownBy(() -> new SnapshotRestorer(store, HeapSnapshots.FOUNDING, fails).restore(id))
                 .isInstanceOf(IllegalStateException.class)
                 .hasMessageContaining("slot 10")
-                .hasMessageContaining("half of it is in");
+                .hasMessageContaining("restore failed midway");
     }
 
     @Test

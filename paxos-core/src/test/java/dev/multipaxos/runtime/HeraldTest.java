@@ -32,16 +32,16 @@ class HeraldTest {
                     return null;
                 });
         Herald herald = new Herald(1, listener, new Meters(1, TimeSource.SYSTEM));
-        herald.begin(work -> new Thread(work, "its own"));
+        herald.begin(work -> new Thread(work, "listener-thread"));
         List<String> happened = new ArrayList<>();
         for (Method event : NodeListener.class.getMethods()) {
             if (!event.getName().equals("stopped")) {
                 happen(event, herald);
-                happened.add(event.getName() + " on its own");
+                happened.add(event.getName() + " on listener-thread");
             }
         }
         herald.stopped(new IllegalStateException());
-        happened.add("stopped on its own");
+        happened.add("stopped on listener-thread");
         herald.finish();
         last.join();
         assertThat(told).isEqualTo(happened);

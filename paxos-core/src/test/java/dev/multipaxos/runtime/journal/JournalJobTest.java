@@ -310,7 +310,7 @@ class JournalJobTest {
         host.calm = false;
         job.append(new Record.Accepted(++tickets, PROMISED, Value.NO_OP), PROMISED);
         job.sync(tickets);
-        OutOfMemoryError full = new OutOfMemoryError("of which the storage need not know");
+        OutOfMemoryError full = new OutOfMemoryError("not a storage failure");
         journal.atSync = () -> {
             throw full;
         };

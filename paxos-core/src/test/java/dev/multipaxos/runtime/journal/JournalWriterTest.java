@@ -63,7 +63,7 @@ class JournalWriterTest {
         assertThat(journal.records.lastIndexOf(new Record.ChosenUpTo(5)))
                 .as("a watermark over slots that exist only in a snapshot follows the Installed record")
                 .isGreaterThan(journal.records.lastIndexOf(new Record.Installed(4)));
-        assertThat(journal.trims).containsExactly("up to 5, said again above 9 of 16, kept 16");
+        assertThat(journal.trims).containsExactly("up to 5, rewritten after 9 of 16, kept 16");
     }
 
     @Test
@@ -77,7 +77,7 @@ class JournalWriterTest {
         writer.write();
         assertThat(journal.trims).isEmpty();
         writer.sync();
-        assertThat(journal.trims).containsExactly("up to 5, said again above 1 of 2, kept 0");
+        assertThat(journal.trims).containsExactly("up to 5, rewritten after 1 of 2, kept 0");
     }
 
     @Test
@@ -152,6 +152,6 @@ class JournalWriterTest {
         }
         writer.trim(5, 100, 3);
         write();
-        assertThat(journal.trims).containsExactly("up to 5, said again above 0 of 5, kept 2");
+        assertThat(journal.trims).containsExactly("up to 5, rewritten after 0 of 5, kept 2");
     }
 }

@@ -46,7 +46,7 @@ final class WrittenJournal {
                         return space;
                     }
                     case "trim" ->
-                        trims.add("up to " + arguments[1] + ", said again above " + arguments[2] + " of " + durable
+                        trims.add("up to " + arguments[1] + ", rewritten after " + arguments[2] + " of " + durable
                                 + ", kept " + arguments[3]);
                     case "require" -> required = (Bytes) arguments[0];
                     case "required" -> {

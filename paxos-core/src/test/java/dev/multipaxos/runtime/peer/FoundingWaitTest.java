@@ -39,7 +39,7 @@ class FoundingWaitTest {
     }
 
     private static Hello.Refusal refusal(Cause cause) {
-        return new Hello.Refusal(1, "node 2 says so", new Hello.Exclusion(cause, 9, 1, STORAGE, 1));
+        return new Hello.Refusal(1, "refused by node 2", new Hello.Exclusion(cause, 9, 1, STORAGE, 1));
     }
 
     @Test
@@ -108,7 +108,7 @@ class FoundingWaitTest {
         assertThat(refused.reason()).isEqualTo(Reason.LOST_MEMORY);
         assertThat(refused)
                 .hasMessageContaining("node 1 has lost its memory, or was started twice")
-                .hasMessageContaining("node 2 says so");
+                .hasMessageContaining("refused by node 2");
         assertThat(wait(3, true).judge(refusal(Cause.ANOTHER_STORAGE))).isNull();
     }
 

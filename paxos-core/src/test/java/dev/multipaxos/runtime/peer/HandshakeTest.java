@@ -405,7 +405,7 @@ class HandshakeTest {
     }
 
     @Test
-    void who_was_removed_is_heard_again_whatever_it_can_read_so_that_it_learns_it() {
+    void a_removed_member_skips_the_feature_level_check_so_that_it_learns_of_its_removal() {
         handshake.judge(3, "three", greeting(3, 0xc3, 1, Levels.NONE));
         handshake.require(new Levels(1, 1, 0, 0));
         assertThat(handshake.isLagging(3)).isTrue();

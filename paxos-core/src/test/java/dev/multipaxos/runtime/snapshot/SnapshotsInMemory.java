@@ -140,7 +140,7 @@ final class SnapshotsInMemory implements SnapshotStore {
     }
 
     private static StorageException rotten() {
-        return new StorageException(StorageException.Code.DAMAGED, "it has rotted", null);
+        return new StorageException(StorageException.Code.DAMAGED, "checksum mismatch", null);
     }
 
     @Override
