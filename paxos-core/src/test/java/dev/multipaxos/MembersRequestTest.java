@@ -8,11 +8,14 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** What no leader could carry out is refused where it is asked for: a member that is sent such a wish would close the connection. */
+/**
+ * Tests that an invalid membership change is rejected on the caller's side. A member that received such a request would
+ * close the connection.
+ */
 class MembersRequestTest {
 
     private final Members members = Members.by(request -> {
-        throw new AssertionError("was sent: " + request);
+        throw new AssertionError("unexpected request: " + request);
     });
 
     private static void refused(Runnable call, String why) {
@@ -29,7 +32,7 @@ class MembersRequestTest {
     }
 
     @Test
-    void a_change_names_no_more_nodes_than_a_cluster_has() {
+    void a_change_with_more_than_64_nodes_is_rejected() {
         Set<Integer> many = IntStream.rangeClosed(1, 65).boxed().collect(Collectors.toSet());
         refused(() -> members.change(Set.of(), many), "at most 64 members, and a change cannot name 65");
         refused(() -> members.change(many, Set.of()), "at most 64 members, and a change cannot name 65");
@@ -42,7 +45,7 @@ class MembersRequestTest {
     }
 
     @Test
-    void a_change_changes_something_before_a_deadline_in_the_future() {
+    void an_empty_or_contradictory_change_or_a_zero_deadline_is_rejected() {
         refused(() -> members.change(Set.of(), Set.of()), "names at least one node");
         refused(() -> members.replace(3, 3), "node 3 is to be removed and added");
         refused(() -> members.withDeadline(Duration.ZERO).add(4), "the deadline must be positive");

@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-/** What a node's status means for whoever looks after it. */
+/** Tests the health report that is derived from a node's status. */
 class NodeHealthTest {
 
     private static NodeStatusBuilder follower() {
@@ -33,7 +33,7 @@ class NodeHealthTest {
     }
 
     @Test
-    void one_that_follows_a_leader_is_well() {
+    void a_follower_with_a_leader_is_healthy() {
         assertThat(health(follower())).hasToString("ready");
         assertThat(health(follower()).isLive()).isTrue();
         assertThat(health(follower()).isReady()).isTrue();
@@ -43,10 +43,10 @@ class NodeHealthTest {
     }
 
     @Test
-    void one_without_a_leader_names_who_is_away() {
+    void a_node_without_a_leader_reports_the_unreachable_members() {
         NodeHealth health = health(follower().leader(0).connected(List.of()));
         assertThat(health.isLive())
-                .as("others are away: no reason to restart it")
+                .as("unreachable peers are no reason to restart this node")
                 .isTrue();
         assertThat(health.isReady()).isFalse();
         assertThat(health)
@@ -60,7 +60,7 @@ class NodeHealthTest {
     }
 
     @Test
-    void one_that_has_stopped_tells_why_and_nothing_else() {
+    void a_stopped_node_reports_only_why_it_stopped() {
         NodeHealth health = health(
                 follower().leader(0).role(Role.STOPPED).failure(new IllegalStateException("the disk is on fire")));
         assertThat(health.isLive()).isFalse();
@@ -71,7 +71,7 @@ class NodeHealthTest {
     }
 
     @Test
-    void its_disk_may_be_full_or_low_or_hang() {
+    void a_full_nearly_full_or_stalled_disk_is_reported() {
         NodeStatusBuilder full = follower().disk(new DiskSpace(DiskSpace.Level.FULL, 600, "a quota"));
         assertThat(health(full))
                 .hasToString("not ready; its disk has room for 600 more bytes only (a quota)."
@@ -86,7 +86,7 @@ class NodeHealthTest {
     }
 
     @Test
-    void its_state_may_lag_or_stand_still() {
+    void rebuilding_lag_and_a_stalled_state_machine_are_reported() {
         assertThat(reasons(follower().rebuilding(true))).containsExactly(Reason.REBUILDING);
         assertThat(reasons(follower().knownUpTo(50_000).executedSlot(20_000))).containsExactly(Reason.LAGS);
         assertThat(reasons(follower().knownUpTo(50_000).executing(Duration.ofSeconds(7))))
@@ -96,7 +96,7 @@ class NodeHealthTest {
     }
 
     @Test
-    void one_that_lags_says_what_is_slow_and_what_is_done_about_it() {
+    void a_lagging_node_reports_the_bottleneck_and_how_it_catches_up() {
         assertThat(health(follower().knownUpTo(50_000).chosenUpTo(20_000).executedSlot(20_000))
                         .toString())
                 .contains("it lacks 30000 slots that others have, and gets them from the others")
@@ -121,7 +121,7 @@ class NodeHealthTest {
     }
 
     @Test
-    void warnings_come_last_and_do_not_keep_it_from_its_work() {
+    void warnings_are_listed_last_and_leave_the_node_ready() {
         NodeStatusBuilder busy = follower().pendingCalls(9_000).pendingCallsMax(10_000);
         assertThat(reasons(busy)).containsExactly(Reason.BUSY);
         assertThat(health(busy).isReady()).isTrue();

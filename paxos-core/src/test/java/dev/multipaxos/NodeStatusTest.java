@@ -39,7 +39,7 @@ class NodeStatusTest {
     }
 
     @Test
-    void its_text_tells_an_operator_all_of_it_in_one_line() {
+    void to_string_reports_the_complete_status_on_one_line() {
         assertThat(follower().build())
                 .hasToString("node 2 follows node 1 (group 7, ballot 3.1, port 7002); "
                         + "log: chosen up to slot 120, executed up to 119, cleared up to 50; "
@@ -65,7 +65,7 @@ class NodeStatusTest {
     }
 
     @Test
-    void two_that_tell_the_same_are_equal_and_a_difference_in_any_part_counts() {
+    void equality_takes_every_part_of_the_status_into_account() {
         assertThat(follower().build())
                 .isEqualTo(follower().build())
                 .hasSameHashCodeAs(follower().build());
@@ -92,8 +92,8 @@ class NodeStatusTest {
     }
 
     @Test
-    @SuppressWarnings("deprecation") // it shows that they still work
-    void the_constructor_and_the_accessors_without_parts_still_work() {
+    @SuppressWarnings("deprecation") // Tests the deprecated API.
+    void the_deprecated_constructor_and_accessors_still_work() {
         RuntimeException failure = new IllegalStateException();
         DiskSpace disk = new DiskSpace(DiskSpace.Level.LOW, 600);
         NodeStatus status = new NodeStatus(

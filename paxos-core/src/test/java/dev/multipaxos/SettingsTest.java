@@ -27,7 +27,7 @@ class SettingsTest {
     }
 
     @Test
-    void the_defaults_are_without_problem() {
+    void the_defaults_are_valid() {
         assertThat(Timing.defaults().problems()).isEmpty();
         assertThat(Timing.lan().problems()).isEmpty();
         assertThat(Limits.defaults().problems()).isEmpty();
@@ -37,8 +37,8 @@ class SettingsTest {
     }
 
     @Test
-    @SuppressWarnings("deprecation") // it shows that the constructors still work
-    void what_the_constructors_take_by_position_is_changed_by_a_method_of_its_own() {
+    @SuppressWarnings("deprecation") // Tests the deprecated constructors.
+    void every_constructor_parameter_has_an_equivalent_with_method() {
         Duration millis = Duration.ofMillis(1);
         assertThat(Timing.defaults()
                         .withTick(millis)
@@ -75,7 +75,7 @@ class SettingsTest {
     }
 
     @Test
-    void an_election_shorter_than_four_heartbeats_is_named_with_both_numbers() {
+    void an_election_timeout_below_four_heartbeats_is_reported_with_both_values() {
         assertThat(Timing.defaults()
                         .withHeartbeat(Duration.ofMillis(100))
                         .withElection(Duration.ofMillis(200))
@@ -84,7 +84,7 @@ class SettingsTest {
     }
 
     @Test
-    void a_lease_lasts_from_two_heartbeats_to_an_election_or_not_at_all() {
+    void a_lease_must_be_zero_or_between_two_heartbeats_and_the_election_timeout() {
         for (long millis : new long[] {-1, 1, 99, 251}) {
             assertThat(Timing.defaults().withLease(Duration.ofMillis(millis)).problems())
                     .containsExactly("lease " + millis
@@ -97,17 +97,17 @@ class SettingsTest {
     }
 
     @Test
-    void a_lease_is_given_up_before_it_ends_however_fast_the_time_is_corrected() {
+    void a_leader_stops_using_its_lease_before_it_expires_despite_maximum_clock_slew() {
         Timing timing = Timing.defaults().withLease(Duration.ofMillis(200));
         assertThat(timing.leaseUse()).isEqualTo(Duration.ofMillis(160));
-        double slowest = 0.9; // Linux changes no clock's rate by more than a tenth
+        double slowest = 0.9; // Linux slews a clock by at most 10%.
         double fastest = 1.1;
         assertThat(timing.leaseUse().toNanos() / slowest)
                 .isLessThan(timing.lease().toNanos() / fastest);
     }
 
     @Test
-    void a_value_that_does_not_fit_into_a_frame_is_a_problem() {
+    void a_value_limit_that_exceeds_the_frame_capacity_is_reported() {
         assertThat(Limits.defaults().withValueBytes(4 << 20).problems())
                 .singleElement()
                 .asString()
@@ -115,20 +115,21 @@ class SettingsTest {
     }
 
     @Test
-    void the_shares_of_the_memory_are_never_more_than_all_of_it() {
+    void the_memory_shares_never_exceed_the_memory_limit() {
         for (long memory : new long[] {0, 1, 64 << 20, (64 << 20) + 13, 256 << 20, 1L << 40}) {
             Limits limits = Limits.defaults().withMemoryBytes(memory);
             long shares = limits.pendingBytes()
                     + limits.arrivingBytes()
                     + limits.inFlightBytes()
                     + limits.retainedBytes()
-                    + 2 * Limits.SESSION_ANSWERS_BYTES_MAX; // a snapshot that is written may keep them once more
+                    // A snapshot in progress may retain a second copy of the session results.
+                    + 2 * Limits.SESSION_ANSWERS_BYTES_MAX;
             assertThat(shares).isLessThanOrEqualTo(Math.max(memory, 2 * Limits.SESSION_ANSWERS_BYTES_MAX));
         }
     }
 
     @Test
-    void what_does_not_fit_into_its_share_of_the_memory_is_named() {
+    void a_limit_that_exceeds_its_memory_share_is_reported() {
         assertThat(Limits.defaults()
                         .withMemoryBytes((64 << 20) + 3_500_000)
                         .withFrameBytes(3 << 20)
@@ -145,7 +146,7 @@ class SettingsTest {
     }
 
     @Test
-    void the_memory_is_half_of_a_small_heap_and_what_frames_need_at_least() {
+    void the_default_memory_limit_is_half_of_a_small_heap_but_at_least_enough_for_frames() {
         assertThat(memoryMibOfHeap(4_096)).isEqualTo(256);
         assertThat(memoryMibOfHeap(512)).isEqualTo(256);
         assertThat(memoryMibOfHeap(400)).isEqualTo(200);
@@ -162,14 +163,14 @@ class SettingsTest {
     }
 
     @Test
-    void nothing_but_the_memory_depends_on_the_heap() {
+    void only_the_memory_limit_depends_on_the_heap_size() {
         Limits small = Limits.defaults().inHeap(64 << 20);
         assertThat(small).isNotEqualTo(Limits.defaults());
         assertThat(small.withMemoryBytes(1)).isEqualTo(Limits.defaults().withMemoryBytes(1));
     }
 
     @Test
-    void memory_that_does_not_fit_into_the_heap_is_named_with_both_values() {
+    void a_memory_limit_that_exceeds_the_heap_is_reported_with_both_values() {
         assertThat(Limits.defaults().withMemoryBytes(193L << 20).problems(256 << 20))
                 .containsExactly(
                         "memoryBytes 202375168 does not fit into the heap of 268435456 bytes: set at most 201326592,"
@@ -185,25 +186,25 @@ class SettingsTest {
     }
 
     @Test
-    void larger_frames_have_their_room_in_a_small_heap_too() {
+    void a_larger_frame_limit_raises_the_default_memory_limit_in_a_small_heap() {
         Limits small = Limits.defaults().inHeap(128 << 20);
         assertThat(small.withFrameBytes(8 << 20, 128 << 20).problems(512 << 20)).isEmpty();
         assertThat(small.withMemoryBytes(130 << 20)
                         .withFrameBytes(8 << 20, 128 << 20)
                         .memoryBytes())
-                .as("what was set stays")
+                .as("an explicit memory limit is kept")
                 .isEqualTo(130 << 20);
     }
 
     @Test
-    void a_larger_window_brings_its_ring_with_it() {
+    void a_larger_window_also_enlarges_the_ring() {
         assertThat(Limits.defaults().withAlpha(4_096).ring()).isEqualTo(8_192);
         assertThat(Limits.defaults().withAlpha(4_096).withRing(4_096).problems())
                 .containsExactly("ring 4096 must be at least 2 × alpha (8192)");
     }
 
     @Test
-    void a_membership_is_kept_in_order_and_its_problems_are_all_named() {
+    void a_membership_sorts_its_members_and_reports_all_problems() {
         Membership founders = Membership.of("3=c:3", "1=a:1", "1=b:2", "0=a:1").withQuorums(2, 2);
         assertThat(founders.members()).extracting(Member::id).containsExactly(0, 1, 1, 3);
         assertThat(founders.problems())
@@ -216,7 +217,7 @@ class SettingsTest {
     }
 
     @Test
-    void zones_are_counted_in_place_of_members_and_written_in_any_case() {
+    void quorums_count_zones_and_zone_names_are_case_insensitive() {
         Membership six = Membership.of("1=a:1", "2=b:2", "3=c:3", "4=d:4", "5=e:5", "6=f:6");
         Membership zones = six.withZones("East=1, 2", " west =3,4", "north=5,6");
         assertThat(zones.problems()).isEmpty();
@@ -236,7 +237,7 @@ class SettingsTest {
     }
 
     @Test
-    void what_is_wrong_with_zones_is_all_named() {
+    void all_problems_with_zones_are_reported() {
         Membership three = Membership.of("1=a:1", "2=b:2", "3=c:3");
         assertThat(three.withZones("east=1,2").problems())
                 .containsExactly(
@@ -256,12 +257,12 @@ class SettingsTest {
                                         "zone 'c=1,4' names node 4, which is not among the members [1=a:1, 2=b:2, 3=c:3]",
                                         "node 1 is named twice in the zones"));
         assertThat(Membership.of(List.of(new Member(1, "a:1", "east"))).problems())
-                .as("a cluster that begins with one member may grow into other zones")
+                .as("a cluster that starts with one member may expand into other zones")
                 .isEmpty();
     }
 
     @Test
-    void an_address_at_which_no_member_can_be_reached_is_refused_with_what_to_write_instead() {
+    void an_invalid_member_address_is_reported_with_a_suggested_fix() {
         assertThat(Membership.of(
                                 "1=http://a:1",
                                 "2=b:2/paxos",
@@ -289,7 +290,7 @@ class SettingsTest {
     }
 
     @Test
-    void a_character_that_nobody_sees_is_named() {
+    void an_invisible_character_in_an_address_is_reported() {
         assertThat(Membership.of("1=\uFEFFa:1", "2=b\u00A0:2", "3=c\u200B:3", "4=d\u0000:4", "5=münchen:5")
                         .problems())
                 .containsExactly(
@@ -305,14 +306,14 @@ class SettingsTest {
     }
 
     @Test
-    void members_that_cannot_be_understood_are_all_named() {
+    void all_unparsable_members_are_reported() {
         assertThatThrownBy(() -> Membership.of("one=a:1", "2=b:2", "a:3"))
                 .isInstanceOf(PaxosException.InvalidConfiguration.class)
                 .hasMessage("member 'one=a:1' must look like 1=host:port; member 'a:3' must look like 1=host:port");
     }
 
     @Test
-    void start_says_everything_that_is_wrong_at_once() {
+    void start_reports_all_configuration_problems_together() {
         assertThatThrownBy(() -> PaxosNode.builder(new Nothing(), Codec.bytes(), Codec.bytes())
                         .member(4, Membership.of("1=a:1", "2=b", "3=c:3"))
                         .bind("nowhere")

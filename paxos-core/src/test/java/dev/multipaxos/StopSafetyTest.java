@@ -70,7 +70,7 @@ class StopSafetyTest {
     }
 
     @Test
-    void nothing_is_safe_without_a_response() {
+    void stopping_is_unsafe_if_no_member_responds() {
         assertThat(safety().isSafe()).isFalse();
     }
 
@@ -84,7 +84,7 @@ class StopSafetyTest {
     }
 
     @Test
-    void zones_are_counted_in_place_of_members() {
+    void quorums_count_zones_instead_of_members() {
         cluster(5, 5);
         all(status ->
                 status.zones(Map.of(1, "a", 2, "a", 3, "a", 4, "b", 5, "c")).quorums(2, 2));
@@ -122,7 +122,7 @@ class StopSafetyTest {
     }
 
     @Test
-    void nothing_is_safe_during_a_membership_change_that_only_one_member_has_reached() {
+    void no_member_may_be_stopped_during_a_membership_change_that_only_one_member_has_applied() {
         cluster(5);
         member(2).executedSlot(20_001).members(List.of(1, 2, 3, 4), false).quorums(3, 3);
         assertThat(safety().unsafe()).containsOnlyKeys(1, 2, 3, 4).containsValue("a membership change is in progress");
@@ -138,7 +138,7 @@ class StopSafetyTest {
     }
 
     @Test
-    void a_missing_key_protects_its_member_and_an_expired_certificate_protects_all() {
+    void a_missing_key_forbids_stopping_its_member_and_an_expired_certificate_forbids_stopping_any() {
         cluster(3);
         EncryptionStatus missing = new EncryptionStatus("a", 0, 0, List.of("a"), "key 'a' is gone");
         member(2).security(new SecurityStatus(CertificateStatus.NONE, missing, Instant.EPOCH));

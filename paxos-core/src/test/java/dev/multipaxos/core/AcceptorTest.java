@@ -12,7 +12,7 @@ import dev.multipaxos.runtime.loop.Driver;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** What a member votes for, and says of it; node 2 is asked. */
+/** Tests which values an acceptor accepts and how it responds. All requests go to node 2. */
 class AcceptorTest {
 
     private static final Parameters SMALL = new Parameters(4, 8, 5, 25, 1, 1024, 1024, 0);
@@ -27,7 +27,7 @@ class AcceptorTest {
     }
 
     @Test
-    void whoever_asks_below_the_promise_is_told_of_it() {
+    void a_request_below_the_promised_ballot_is_rejected_with_that_ballot() {
         answers(1, new Prepare(PROMISED, 1));
         assertThat(answers(3, new Prepare(new Ballot(4, 3), 1))).containsExactly(new Rejected(PROMISED));
         assertThat(answers(3, new Accept(new Ballot(4, 3), 1, value("a"), 0))).containsExactly(new Rejected(PROMISED));
@@ -35,7 +35,7 @@ class AcceptorTest {
     }
 
     @Test
-    void votes_at_two_ballots_in_one_turn_are_said_apart() {
+    void votes_at_two_ballots_in_one_turn_are_sent_in_separate_messages() {
         Driver driver = cluster.node(2).driver();
         driver.handle(new Input.Received(1, new Accept(PROMISED, 1, value("a"), 0)));
         driver.handle(new Input.Received(3, new Accept(new Ballot(6, 3), 2, value("b"), 0)));
@@ -47,7 +47,7 @@ class AcceptorTest {
     }
 
     @Test
-    void whether_a_value_would_be_stored_is_known_before() {
+    void would_store_predicts_whether_an_accept_is_written_to_disk() {
         answers(1, new Accept(PROMISED, 1, value("a"), 0));
         for (Accept accept : List.of(
                 new Accept(PROMISED, 1, value("a"), 0),

@@ -8,7 +8,7 @@ import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** How a member answers another one that lags. */
+/** Tests how a member responds to the catch-up request of a lagging member. */
 class CatchUpTest {
 
     private static final int VALUES = 100;
@@ -39,7 +39,7 @@ class CatchUpTest {
     }
 
     @Test
-    void a_long_answer_comes_in_full_chunks_one_behind_the_other() {
+    void a_long_response_is_sent_in_consecutive_full_chunks() {
         List<CatchUpReply> answers = answers(true);
         long next = 1;
         for (CatchUpReply answer : answers) {
@@ -57,7 +57,7 @@ class CatchUpTest {
     }
 
     @Test
-    void whoever_knows_no_parts_gets_one_chunk() {
+    void a_requester_that_does_not_support_multipart_responses_gets_one_chunk() {
         assertThat(answers(false))
                 .singleElement()
                 .satisfies(answer -> assertThat(answer.values()).hasSize(IN_A_CHUNK));

@@ -3,10 +3,13 @@ package dev.multipaxos.core;
 import java.util.List;
 import java.util.stream.IntStream;
 
-/** What tests of changing members share. Node n has storage n × 100, unless it runs twice. */
+/**
+ * Shared helpers for the membership change tests. Node n has storage id n × 100, unless a test runs two instances of
+ * it.
+ */
 final class Changes {
 
-    /** T, in ticks. */
+    /** The election timeout, in ticks. */
     static final int T = 25;
 
     private Changes() {}
@@ -29,7 +32,7 @@ final class Changes {
         return cluster;
     }
 
-    /** It asks those who lead, which nobody else can tell it if no founder is left. */
+    /** Starts a new node that contacts the leader directly, because no initial member may be left to redirect it. */
     static Cluster.Node join(Cluster cluster, int id) {
         Cluster.Node joined = cluster.join(id, id * 100L);
         cluster.step(leader(cluster).self(), new Input.Met(id, id * 100L));
@@ -43,7 +46,7 @@ final class Changes {
         return new Configuration(Quorums.majority(members.length), voters);
     }
 
-    /** A change of what the leader knows of the members. */
+    /** Returns a change that is based on the leader's current membership version. */
     static Value.Reconfigure change(Cluster cluster, long id, int... members) {
         return new Value.Reconfigure(id, leader(cluster).register().version(), voters(members));
     }
@@ -54,7 +57,7 @@ final class Changes {
                 return node.replica();
             }
         }
-        throw new AssertionError("nobody leads");
+        throw new AssertionError("there is no leader");
     }
 
     static void ask(Cluster cluster, Value.Reconfigure change) {

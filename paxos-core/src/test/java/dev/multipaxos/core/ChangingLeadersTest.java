@@ -15,8 +15,8 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /**
- * What a leader may answer reads by while the members change ({@code docs/internals/membership.md} §4): leases of 100, relied on for 90, and
- * rounds. All clocks stand at 0 where nothing else is said.
+ * Tests lease reads and read confirmation rounds during a membership change ({@code docs/internals/membership.md} §4).
+ * Leases last 100 time units, and the leader relies on them for 90. All clocks stay at 0 unless a test advances them.
  */
 class ChangingLeadersTest {
     private static final long LENGTH = 100;
@@ -28,9 +28,9 @@ class ChangingLeadersTest {
         return cluster;
     }
 
-    /** Node 4 has granted nothing, and with node 1 it decides from now on: it could elect another one. */
+    /** Nodes 1 and 4 are the new voters. Node 4 has granted no lease, so it could elect another leader. */
     @Test
-    void a_lease_ends_with_those_who_granted_it() {
+    void a_lease_ends_when_the_members_that_granted_it_are_removed() {
         Cluster cluster = withLeases(1, 2, 3);
         cluster.elect(1);
         cluster.settle();
@@ -47,16 +47,16 @@ class ChangingLeadersTest {
         assertThat(cluster.replica(1).leaseUntil()).isEqualTo(Long.MIN_VALUE);
     }
 
-    /** Node 2 may still answer by the lease that it has from node 1, which decides alone by now. */
+    /** Node 1 has become the only voter, but node 2 may still serve reads under the lease that node 1 granted. */
     @Test
-    void who_decides_alone_waits_for_what_it_granted_when_it_did_not() {
+    void a_node_that_becomes_the_only_voter_waits_for_the_lease_it_granted_to_expire() {
         Cluster cluster = withLeases(1, 2);
         cluster.elect(2);
         cluster.settle();
         cluster.step(2, new Input.Propose(change(cluster, 7, 1)));
         cluster.settle();
         for (int i = 0; i < cluster.parameters.heartbeatTicks(); i++) {
-            cluster.tick(1); // it writes down what it knows to be chosen
+            cluster.tick(1); // Node 1 records its chosen prefix.
             cluster.tick(2);
             cluster.settle();
         }
@@ -76,11 +76,11 @@ class ChangingLeadersTest {
     }
 
     /**
-     * Nodes 2 and 3 have deposed node 1, and have acknowledged what it had proposed. Their votes come late, and say that node 1 decides alone
-     * from slot 3 on.
+     * Nodes 2 and 3 have deposed node 1 and acknowledged the command that it proposed. Their delayed votes then show
+     * node 1 that it is the only voter from slot 3 on.
      */
     @Test
-    void a_read_is_confirmed_by_those_who_decided_when_its_round_began() {
+    void a_read_must_be_confirmed_by_the_voters_at_the_start_of_its_round() {
         Cluster cluster = cluster(2, 1, 2, 3);
         cluster.elect(1);
         cluster.settle();

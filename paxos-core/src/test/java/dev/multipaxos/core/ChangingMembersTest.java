@@ -15,11 +15,13 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Random schedules in which the members change: any set becomes any other, while messages are lost, nodes crash, disks are slow, some nodes
- * run twice, and those that were removed go on talking. {@link Cluster} checks safety after every event, by the members that decide about
- * each slot; at the end everything heals, and whoever is a member then must choose again.
+ * Runs random schedules with arbitrary membership changes, while messages are lost, nodes crash, disks are slow, some
+ * node ids are used by two processes (twins), and removed nodes keep sending messages. {@link Cluster} checks safety
+ * after every event, using the configuration that governs each slot. At the end all faults are healed, and the
+ * remaining members must choose a new value.
  *
- * <p>{@code -Dchanging.seeds=N} runs that many seeds, from {@code -Dchanging.first=F} on; {@code -Dchanging.seed=S} that one alone.
+ * <p>{@code -Dchanging.seeds=N} runs N seeds, starting at {@code -Dchanging.first=F}. {@code -Dchanging.seed=S} runs
+ * only seed S.
  */
 @Tag("long")
 class ChangingMembersTest {
@@ -30,12 +32,12 @@ class ChangingMembersTest {
     private static final long TICK_NANOS = 1_000;
 
     @Test
-    void whoever_decides_a_slot_is_decided_once() {
+    void random_membership_changes_preserve_agreement() {
         run(false);
     }
 
     @Test
-    void so_it_is_where_zones_decide() {
+    void random_membership_changes_with_zones_preserve_agreement() {
         run(true);
     }
 
@@ -54,17 +56,17 @@ class ChangingMembersTest {
                 throw new AssertionError("seed " + seed + ": " + e.getMessage(), e);
             }
         }
-        assertThat(choices).as("the schedules must let something be chosen").isGreaterThan(seeds * 10);
-        assertThat(changes).as("the schedules must let members change").isGreaterThan(seeds);
+        assertThat(choices).as("the schedules must allow values to be chosen").isGreaterThan(seeds * 10);
+        assertThat(changes).as("the schedules must allow membership changes").isGreaterThan(seeds);
     }
 
     private static final class Run {
         final SplittableRandom random;
-        final boolean zones; // mostly they are counted, and drawn anew with each change
+        final boolean zones; // If true, most changes assign random zones, and quorums count zones.
         final Cluster cluster;
         final int founders;
-        final Map<Integer, Cluster.Node> others = new HashMap<>(); // the other one of a node that runs twice
-        final Set<Integer> gone = new HashSet<>(); // removed, and their disks deleted
+        final Map<Integer, Cluster.Node> others = new HashMap<>(); // The inactive twin of each duplicated node.
+        final Set<Integer> gone = new HashSet<>(); // Removed nodes whose disks have been deleted.
         final Map<Long, Long> acknowledgedBefore = new HashMap<>();
         final double loss;
         final double crashes;
@@ -78,7 +80,7 @@ class ChangingMembersTest {
         long now;
         int values;
         long tokens;
-        long settled; // the last change of which that was checked
+        long settled; // The version of the last settled change that was checked.
 
         Run(long seed, boolean zones) {
             this.zones = zones;
@@ -181,7 +183,7 @@ class ChangingMembersTest {
             cluster.tick(id);
         }
 
-        /** What an earlier life may have granted ends before this one promises anything. */
+        /** Restarts a node, which promises no ballot until any lease that it granted before the crash has expired. */
         private void restart(int id) {
             cluster.restart(id);
             long lease = cluster.parameters.leaseNanos();
@@ -190,7 +192,7 @@ class ChangingMembersTest {
             cluster.step(id, new Input.MayGrantLeases(lease));
         }
 
-        /** Any set is asked for, of the members and of new nodes, with the storages that the leader has heard of. */
+        /** Requests a change to a random set of members and new nodes, using the storage ids that the leader knows. */
         private void change(Cluster.Node node) {
             if (!node.isUp() || !node.replica().isLeader()) {
                 return;
@@ -230,8 +232,9 @@ class ChangingMembersTest {
         }
 
         /**
-         * A second process takes the place of a node, with another directory, or gives it back. Founders are known by their storages before
-         * the log says them, and are not let in with others.
+         * Replaces a node with its twin, a second process with the same id and another data directory, or switches
+         * back. Initial members have no twins: their storage ids are pinned from the start, so their peers would reject
+         * a twin.
          */
         private void runAsOther(Cluster.Node node) {
             if (node.id <= founders) {
@@ -248,7 +251,9 @@ class ChangingMembersTest {
             restart(node.id);
         }
 
-        /** Whoever operates the machine may delete the disk as soon as any member says so. */
+        /**
+         * {@return whether any node reports this node's removal as settled, so that an operator may delete its disk}
+         */
         private boolean isReleased(Cluster.Node node) {
             for (Cluster.Node other : cluster.nodes()) {
                 Register register = other.isUp() ? other.replica().register() : null;
@@ -274,11 +279,14 @@ class ChangingMembersTest {
             }
             cluster.deliver(flight);
             if (random.nextInt(20) == 0) {
-                cluster.network.add(flight); // once more, later
+                cluster.network.add(flight); // Deliver a duplicate later.
             }
         }
 
-        /** The disks of those who decided before may go from then on. */
+        /**
+         * Checks that a quorum of the new members holds the log of the old configuration once a change is settled,
+         * because the disks of the removed members may then be deleted.
+         */
         private void checkSettled() {
             Register said = cluster.register(Long.MAX_VALUE);
             if (!said.isSettled() || said.version() == settled) {
@@ -300,8 +308,9 @@ class ChangingMembersTest {
         }
 
         /**
-         * A leader that may answer reads by its lease has it from so many of those who elect now that the others could not elect another one
-         * before it ends. Who is down waits when it starts again.
+         * Checks that a leader with a lease has enough grants from the current voters that the others cannot elect
+         * another leader before the lease expires. A node that is down counts as a grantor, because it waits for leases
+         * to expire after a restart.
          */
         private void checkLease(Cluster.Node leader) {
             long until = leader.replica().leaseUntil();
@@ -320,7 +329,7 @@ class ChangingMembersTest {
             Cluster.check(
                     !electing.isPhase1Quorum(free),
                     "node " + leader.id + " relies on a lease until " + until + ", but enough of " + electing
-                            + " could elect another one before");
+                            + " could elect another leader before then");
         }
 
         private void checkReads() {
@@ -336,7 +345,7 @@ class ChangingMembersTest {
                         !node.isUp()
                                 || node.replica().leaseUntil() <= now
                                 || node.replica().chosenUpTo() >= acknowledged,
-                        "node " + node.id + " may answer reads by its lease, and knows nothing of slot "
+                        "node " + node.id + " may serve lease reads, but has not learned acknowledged slot "
                                 + acknowledged);
                 if (node.isUp() && node.replica().leaseUntil() > now) {
                     checkLease(node);
@@ -344,7 +353,7 @@ class ChangingMembersTest {
             }
         }
 
-        /** All come back; who is a member then must find a leader among them, keep it, and choose again. */
+        /** Heals all faults. The current members must then elect a stable leader and choose a new value. */
         private void heal() {
             cluster.syncAtOnce = true;
             for (boolean[] row : cut) {
@@ -360,7 +369,7 @@ class ChangingMembersTest {
             }
             do {
                 cluster.settle();
-                for (Cluster.Node node : living()) { // each machine knows some address of all others
+                for (Cluster.Node node : living()) { // Every node knows an address of every other node.
                     for (Cluster.Node other : living()) {
                         cluster.step(node.id, new Input.Met(other.id, other.storage));
                     }
@@ -395,7 +404,7 @@ class ChangingMembersTest {
             return cluster.all().stream().filter(Cluster.Node::isUp).toList();
         }
 
-        /** Who runs with another storage than the log names is stopped, and the right one started. */
+        /** Stops every node whose storage id differs from the id in the log, and starts its twin instead. */
         private boolean endTwins() {
             Register register = cluster.register(Long.MAX_VALUE);
             boolean found = false;

@@ -15,12 +15,13 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A group in one thread, for tests: real replicas behind real drivers, a network that is a list, disks that are lists, and a
- * clock that ticks when told to. After every event it checks what may never be false; a violation is an {@link AssertionError}.
+ * A single-threaded test cluster. It uses real replicas and drivers, lists as the network and the disks, and a clock
+ * that the test advances. It checks the safety invariants after every event, and throws an {@link AssertionError} on a
+ * violation.
  */
 final class Cluster {
 
-    /** A message on its way, from a node and its storage. */
+    /** A message in flight, with the sender's node id and storage id. */
     record Flight(int from, long storage, int to, Message message) {
         Flight(int from, int to, Message message) {
             this(from, 0, to, message);
@@ -35,12 +36,12 @@ final class Cluster {
     /** One node; the driver is null while it is down. */
     final class Node implements Driver.Journal, Driver.Network, Driver.Application {
         final int id;
-        long storage; // 0: nobody asks for it
-        final List<Record> disk = new ArrayList<>(); // what a crash keeps
-        final List<Record> cache = new ArrayList<>(); // written, not yet durable
+        long storage; // 0 if the test does not use storage ids.
+        final List<Record> disk = new ArrayList<>(); // Records that survive a crash.
+        final List<Record> cache = new ArrayList<>(); // Records that are not yet durable.
         final Set<Record> rotten =
-                Collections.newSetFromMap(new IdentityHashMap<>()); // of the disk, what cannot be read
-        final TreeMap<Long, Value> snapshot = new TreeMap<>(); // what its newest snapshot stands for
+                Collections.newSetFromMap(new IdentityHashMap<>()); // Unreadable records on the disk.
+        final TreeMap<Long, Value> snapshot = new TreeMap<>(); // The slots that the latest snapshot covers.
         final TreeMap<Long, Value> executed = new TreeMap<>();
         final Map<Long, Long> readyReads = new HashMap<>();
         final List<Long> refusedReads = new ArrayList<>();
@@ -48,7 +49,7 @@ final class Cluster {
         @Nullable
         Driver driver;
 
-        long recordsBefore; // on the disk when this life began
+        long recordsBefore; // The number of records on the disk at the last start.
         long lastExecuted;
         Ballot durablePromise = Ballot.ZERO;
         long durableChosenUpTo;
@@ -77,11 +78,11 @@ final class Cluster {
                     new Replica(id, storage, configuration, parameters, replay(this::run)), this, this, this);
         }
 
-        /** What a restart would find. */
+        /** {@return the state that a restart would recover from the disk} */
         private Durable replay(Replay.Execute execute) {
             Replay replay = new Replay(snapshot.size(), 0, register(snapshot.size()), execute);
             Ballot behind = Ballot.ZERO;
-            long first = 0; // of the extent of damage that was read last
+            long first = 0; // The first slot of the current corrupt range.
             long last = 0;
             boolean damage = false;
             for (Record record : disk) {
@@ -115,7 +116,7 @@ final class Cluster {
             return replay.finish();
         }
 
-        /** A snapshot of its own state machine is durable. */
+        /** Takes a durable snapshot of this node's state machine. */
         void takeSnapshot() {
             snapshot.putAll(executed);
         }
@@ -142,11 +143,13 @@ final class Cluster {
             }
         }
 
-        /** What reaches the disk stays there; promises on it only rise. */
+        /** Makes the records durable, and checks that the promised ballot never decreases. */
         private void write(List<Record> records) {
             for (Record record : records) {
                 if (record instanceof Record.Promised promise) {
-                    check(!promise.ballot().isBelow(durablePromise), "the promise of node " + id + " fell: " + promise);
+                    check(
+                            !promise.ballot().isBelow(durablePromise),
+                            "the promised ballot of node " + id + " decreased: " + promise);
                     durablePromise = promise.ballot();
                 } else if (record instanceof Record.Accepted vote) {
                     check(!vote.ballot().isBelow(durablePromise), "node " + id + " voted below its promise: " + vote);
@@ -163,7 +166,7 @@ final class Cluster {
             disk.addAll(records);
         }
 
-        /** The disk catches up with everything written. */
+        /** Makes all appended records durable. */
         void force() {
             write(cache);
             cache.clear();
@@ -196,7 +199,7 @@ final class Cluster {
             check(
                     first == null || first.equals(value),
                     "agreement: slot " + slot + " was executed with " + first + ", node " + id + " has " + value);
-            check(!(value instanceof Value.Batch) || proposed.contains(value), "validity: nobody proposed " + value);
+            check(!(value instanceof Value.Batch) || proposed.contains(value), "validity: no node proposed " + value);
         }
 
         @Override
@@ -214,7 +217,10 @@ final class Cluster {
             refusedReads.add(token);
         }
 
-        /** What the disk says of a chosen slot of which it has lost no record, as {@code LogReader} has it. */
+        /**
+         * {@return the value of a chosen slot on the disk, or null if a record of the slot is corrupt} This mirrors
+         * {@code LogReader}.
+         */
         private @Nullable Value intact(long slot) {
             Value found = null;
             for (Record record : disk) {
@@ -236,7 +242,7 @@ final class Cluster {
             for (long slot = fromSlot; slot <= toSlot; slot++) {
                 Value value = rotten.isEmpty() ? executed.get(slot) : intact(slot);
                 if (value == null) {
-                    break; // it lacks it itself
+                    break; // This node lacks the slot too.
                 }
                 bytes += value.bytes();
                 if (!values.isEmpty() && bytes > maxBytes) {
@@ -251,20 +257,20 @@ final class Cluster {
     final Configuration configuration;
     final Parameters parameters;
     final List<Flight> network = new ArrayList<>();
-    final TreeMap<Long, Value> choices = new TreeMap<>(); // what anybody executed
-    private final TreeMap<Long, Register> registers = new TreeMap<>(); // by the slot that changed it
+    final TreeMap<Long, Value> choices = new TreeMap<>(); // The values that any node has executed.
+    private final TreeMap<Long, Register> registers = new TreeMap<>(); // Keyed by the slot of the change.
     final List<Value> proposed = new ArrayList<>();
-    Predicate<Flight> severed = flight -> false; // what is lost as soon as it is said
+    Predicate<Flight> severed = flight -> false; // Selects messages that are dropped when sent.
     boolean syncAtOnce = true;
     boolean executeAtOnce = true;
-    long stepsMax = 100_000; // far more than a test of one rule takes
-    boolean checkQuorums; // not where a test makes up what others say
+    long stepsMax = 100_000; // Far more steps than a test of a single rule needs.
+    boolean checkQuorums; // Must be false if the test fabricates messages.
 
     private long steps;
     private final TreeMap<Integer, Node> nodes = new TreeMap<>();
     private final List<Flight> logReads = new ArrayList<>();
     private final TreeMap<Long, TreeMap<Ballot, Value>> proposals = new TreeMap<>();
-    private final TreeMap<Long, TreeMap<Ballot, Long>> votes = new TreeMap<>(); // on disks; a bit for each node
+    private final TreeMap<Long, TreeMap<Ballot, Long>> votes = new TreeMap<>(); // Durable votes, with one bit per node.
 
     Cluster(Configuration configuration, Parameters parameters) {
         this.configuration = configuration;
@@ -302,22 +308,22 @@ final class Cluster {
         return node;
     }
 
-    /** What the log says of the members up to a slot that somebody has executed. */
+    /** {@return the membership state as of a slot that some node has executed} */
     Register register(long upTo) {
         return registers.floorEntry(upTo).getValue();
     }
 
-    /** Who decides about a slot that follows one that somebody has executed. */
+    /** {@return the configuration that governs a slot} Some node must have executed the preceding slot. */
     private Configuration deciding(long slot) {
         return register(slot - 1).at(slot, parameters.alpha());
     }
 
-    /** Lets a node with another disk take the place of one. */
+    /** Replaces the node of the same id with the given node, which has a different disk. */
     void put(Node node) {
         nodes.put(node.id, node);
     }
 
-    /** All nodes, as they are now. */
+    /** {@return a copy of the current list of nodes} */
     List<Node> all() {
         return List.copyOf(nodes.values());
     }
@@ -330,9 +336,11 @@ final class Cluster {
         return node(id).replica();
     }
 
-    /** One input at one node, and all that follows inside that node. */
+    /** Passes one input to a node and processes all its local consequences. */
     void step(int id, Input input) {
-        check(++steps <= stepsMax, "the group comes to no rest, or to none that the test waits for");
+        check(
+                ++steps <= stepsMax,
+                "step limit exceeded: the group never became idle or never reached the expected state");
         Driver driver = node(id).driver();
         driver.handle(input);
         driver.endTurn();
@@ -340,7 +348,10 @@ final class Cluster {
         checkCleared(driver.replica());
     }
 
-    /** Who becomes a member later gets from others what was cleared before. */
+    /**
+     * Checks that no slot is cleared before every remaining initial member holds it. Members that join later fetch the
+     * cleared slots from their peers.
+     */
     private void checkCleared(Replica replica) {
         for (Node node : nodes.values()) {
             check(
@@ -352,7 +363,7 @@ final class Cluster {
         }
     }
 
-    /** What the node's own disk and state machine have to say, until they have nothing more to say. */
+    /** Passes completed executions and log reads to the node until none are pending. */
     private void settleNode(Node node) {
         while (true) {
             if (executeAtOnce && node.replica().slotOut() <= node.lastExecuted) {
@@ -378,7 +389,7 @@ final class Cluster {
         step(id, new Input.Tick());
     }
 
-    /** A tick at every node that is up, and everything that follows, delivered in order. */
+    /** Ticks every running node and delivers all resulting messages in order, the given number of times. */
     void tickAll(int times) {
         for (int i = 0; i < times; i++) {
             for (Node node : nodes.values()) {
@@ -390,14 +401,14 @@ final class Cluster {
         }
     }
 
-    /** Forces a node's disk, and lets go what waited for it. */
+    /** Syncs a node's disk and releases the messages that were waiting for the sync. */
     void force(int id) {
         node(id).force();
         node(id).driver().endTurn();
         settleNode(node(id));
     }
 
-    /** Delivers one message, wherever it stands in the queue; lost if the receiver is down. */
+    /** Delivers one message from any position in the queue. The message is lost if the receiver is down. */
     void deliver(Flight flight) {
         network.remove(flight);
         if (node(flight.to()).isUp()) {
@@ -405,7 +416,7 @@ final class Cluster {
         }
     }
 
-    /** Delivers what fits, and what that leads to and fits, until nothing is left that does. */
+    /** Delivers matching messages, including newly sent ones, until no matching message is left. */
     int deliverAll(Predicate<Flight> which) {
         int delivered = 0;
         for (int i = 0; i < network.size(); ) {
@@ -425,7 +436,7 @@ final class Cluster {
         return deliverAll(flight -> true);
     }
 
-    /** Delivers what members have memory for; the rest is lost, as whole nodes have it. */
+    /** Delivers all messages, but drops those for which the receiver has no memory, as the runtime does. */
     void settleWithinMemory() {
         while (!network.isEmpty()) {
             Flight flight = network.get(0);
@@ -447,17 +458,19 @@ final class Cluster {
         node(id).crash(0);
     }
 
-    /** These records on the disk of a node that is down cannot be read any more. */
+    /** Makes the matching records unreadable on the disk of a node that is down. */
     void damage(int id, Predicate<Record> which) {
         node(id).disk.stream().filter(which).forEach(node(id).rotten::add);
     }
 
-    /** A snapshot of what one node has executed becomes durable at another, whose state machine is set to it. */
+    /**
+     * Durably installs a snapshot of one node's executed slots on another node, and restores the state machine from it.
+     */
     void install(int id, int from, long upTo) {
         Node node = node(id);
         node.snapshot.putAll(node(from).executed.headMap(upTo, true));
         node.durableChosenUpTo =
-                Math.max(node.durableChosenUpTo, upTo); // the snapshot says so, whatever the journal does
+                Math.max(node.durableChosenUpTo, upTo); // The snapshot covers these slots regardless of the journal.
         if (node.lastExecuted < upTo) {
             node.executed.putAll(node.snapshot);
             node.lastExecuted = upTo;
@@ -469,9 +482,9 @@ final class Cluster {
         node(id).start();
     }
 
-    /** Makes a node lead: its clock runs until it campaigns, the others' stand still. */
+    /** Makes a node the leader by ticking it until it campaigns. The other nodes do not campaign. */
     void elect(int id) {
-        for (Node node : nodes.values()) { // those that still hear a leader would say no
+        for (Node node : nodes.values()) { // Followers of a live leader would reject the pre-vote.
             for (int i = 0; node.isUp() && node.id != id && i < parameters.electionTicks() && i >= 0; i++) {
                 if (node.replica().leader() == 0 || node.replica().isLeader()) {
                     break;
@@ -487,7 +500,7 @@ final class Cluster {
         check(replica(id).isLeader(), "node " + id + " was not elected");
     }
 
-    /** What a node says must be true of its disk at that moment. */
+    /** Checks that a node's durable state supports a message at the time when the node sends it. */
     private void checkSaid(Node node, Message message) {
         if (message instanceof Accept accept) {
             checkOneValue(accept.slot(), accept.ballot(), accept.value());
@@ -498,8 +511,8 @@ final class Cluster {
                             Long.MAX_VALUE - 1,
                             slot -> check(
                                     (votes(slot, accepted.ballot()) & 1L << node.id) != 0,
-                                    "node " + node.id + " says that it voted for slot " + slot + " at "
-                                            + accepted.ballot() + ", but its disk does not"));
+                                    "node " + node.id + " reports a vote for slot " + slot + " at " + accepted.ballot()
+                                            + ", but the vote is not on its disk"));
         } else if (message instanceof Message.Promise promise) {
             checkPromised(node, promise.ballot());
         } else if (message instanceof Message.Prepare prepare) {
@@ -507,12 +520,13 @@ final class Cluster {
         } else if (message instanceof Message.Holds holds) {
             check(
                     holds.upTo() <= node.durableChosenUpTo,
-                    "node " + node.id + " says that it holds " + holds.upTo() + ", its disk " + node.durableChosenUpTo);
+                    "node " + node.id + " reports that it holds slots up to " + holds.upTo()
+                            + ", but its disk holds slots up to " + node.durableChosenUpTo);
             check(
                     node.rotten.isEmpty()
                             || holds.upTo() <= node.replay((slot, value) -> {}).executed(),
-                    "node " + node.id + " says that it holds " + holds.upTo()
-                            + ", but a restart would lack some of it");
+                    "node " + node.id + " reports that it holds slots up to " + holds.upTo()
+                            + ", but a restart would not recover all of them");
         }
     }
 
@@ -528,7 +542,7 @@ final class Cluster {
                 "one value per slot and ballot: slot " + slot + " at " + ballot + " is " + first + " and " + value);
     }
 
-    /** What is executed was chosen: at one ballot a phase-2 quorum has it on its disks. */
+    /** Checks that an executed value was chosen: a phase-2 quorum must have durably accepted it at one ballot. */
     private void checkChosen(long slot, Value value) {
         if (!checkQuorums) {
             return;
@@ -542,7 +556,7 @@ final class Cluster {
                 "slot " + slot + " is executed with " + value + ", but no phase-2 quorum has it on its disks");
     }
 
-    /** Those of some nodes that decide, as their configuration numbers them. */
+    /** Converts a bit set of node ids to a bit set of member indexes in the given configuration. */
     private static long of(Configuration deciding, long nodes) {
         long members = 0;
         for (Voter voter : deciding.voters()) {
@@ -554,7 +568,7 @@ final class Cluster {
     private static void checkPromised(Node node, Ballot ballot) {
         check(
                 !node.durablePromise.isBelow(ballot),
-                "node " + node.id + " says " + ballot + ", its disk " + node.durablePromise);
+                "node " + node.id + " sent ballot " + ballot + ", but its durable promise is " + node.durablePromise);
     }
 
     static void check(boolean holds, String otherwise) {

@@ -19,12 +19,12 @@ import dev.multipaxos.core.Message.Promise;
 import org.junit.jupiter.api.Test;
 
 /**
- * Whose answers and votes count while the members change ({@code docs/internals/membership.md} §4). Each story would end with two values in
- * one slot, or with nobody who leads, if another configuration were asked.
+ * Tests which members' promises and votes count during a membership change ({@code docs/internals/membership.md} §4).
+ * If the wrong configuration were used, each scenario would end with two values in one slot, or without a leader.
  */
 class DecidersTest {
 
-    /** It is in the log at once, whoever is ready. */
+    /** Proposes the change immediately, without waiting for the new members to be ready. */
     private static void proposeChange(Cluster cluster, int leader, int... members) {
         cluster.step(leader, new Input.Propose(change(cluster, 7, members)));
         cluster.settle();
@@ -57,16 +57,16 @@ class DecidersTest {
     }
 
     /**
-     * Node 4 alone chose slot 2, since slot 1 says so. Node 1 has a vote for slot 1, and hears of one in slot 3. It does not know yet who
-     * decides about slot 2.
+     * The change in slot 1 makes node 4 the only voter, and node 4 has chosen slot 2. Node 1 has voted for slot 1 and
+     * learns of a vote in slot 3. It does not know yet which configuration governs slot 2.
      */
     @Test
-    void what_was_found_beyond_the_window_waits() {
+    void a_recovered_value_beyond_the_window_is_not_proposed_until_its_configuration_is_known() {
         Cluster cluster = cluster(1, 1, 2, 3);
         cluster.elect(2);
         cluster.settle();
         join(cluster, 4);
-        int[] hears = {0, 1, 4, 3}; // by slot
+        int[] hears = {0, 1, 4, 3}; // The only receiver of each slot's Accept.
         cluster.severed = flight -> flight.message() instanceof Holds
                 || flight.message() instanceof Heartbeat
                 || (flight.message() instanceof Accept accept && flight.to() != hears[(int) accept.slot()]);
@@ -94,9 +94,12 @@ class DecidersTest {
         assertThat(cluster.node(1).executed).containsEntry(2L, Cluster.value("by 4"));
     }
 
-    /** Node 4 alone chose slot 3. Node 1 knows that it decides there, and is elected by others for slot 2. */
+    /**
+     * Node 4 alone has chosen slot 3. Node 1 knows that node 4 governs that slot, but is elected by the voters of slot
+     * 2.
+     */
     @Test
-    void nothing_is_proposed_to_new_members_before_they_have_answered() {
+    void a_leader_does_not_propose_to_a_new_configuration_before_its_members_have_promised() {
         Cluster cluster = cluster(2, 1, 2, 3);
         cluster.elect(2);
         cluster.settle();
@@ -120,9 +123,9 @@ class DecidersTest {
         assertThat(cluster.node(1).executed).containsEntry(3L, Cluster.value("by 4"));
     }
 
-    /** From slot 5 on node 1 decides alone. */
+    /** From slot 5 on, node 1 is the only voter. */
     @Test
-    void votes_are_counted_by_the_members_of_the_slot() {
+    void votes_are_counted_in_the_configuration_that_governs_the_slot() {
         Cluster cluster = cluster(4, 1, 2, 3);
         cluster.elect(1);
         cluster.settle();
@@ -134,9 +137,9 @@ class DecidersTest {
         assertThat(cluster.replica(1).register().isSettled()).isTrue();
     }
 
-    /** It gets what is proposed, and votes, as soon as somebody asks for it to become a member. */
+    /** A joining node receives proposals and votes on them as soon as its membership is requested. */
     @Test
-    void the_vote_of_a_node_that_is_no_member_yet_does_not_count() {
+    void the_vote_of_a_node_that_is_not_yet_a_member_does_not_count() {
         Cluster cluster = cluster(8, 1, 2, 3);
         cluster.elect(1);
         cluster.settle();
@@ -149,9 +152,9 @@ class DecidersTest {
         assertThat(cluster.replica(1).chosenUpTo()).isZero();
     }
 
-    /** Node 1 has proposed that it decides alone, and another value was chosen there. */
+    /** Node 1 proposes to become the only voter, but another value is chosen in that slot. */
     @Test
-    void a_change_that_is_not_chosen_changes_nothing() {
+    void a_change_that_is_not_chosen_has_no_effect() {
         Cluster cluster = cluster(1, 1, 2, 3);
         cluster.elect(1);
         cluster.settle();
@@ -172,7 +175,7 @@ class DecidersTest {
     }
 
     @Test
-    void who_is_no_member_does_not_campaign() {
+    void a_non_member_does_not_campaign() {
         Cluster cluster = cluster(8, 1, 2, 3);
         cluster.elect(1);
         join(cluster, 4);
@@ -180,7 +183,7 @@ class DecidersTest {
         cluster.tickAll(T);
         Ballot promised = cluster.replica(4).promised();
         cluster.crash(1);
-        for (int i = 0; i < 8 * T; i++) { // they grant it the pre-vote
+        for (int i = 0; i < 8 * T; i++) { // Nodes 2 and 3 time out, so they would grant a pre-vote.
             cluster.node(2).driver().handle(new Input.Tick());
             cluster.node(3).driver().handle(new Input.Tick());
             cluster.drop(flight -> flight.from() != 4 && flight.to() != 4);
@@ -191,9 +194,11 @@ class DecidersTest {
         assertThat(cluster.replica(4).isLeader()).isFalse();
     }
 
-    /** Node 4 decides alone, and runs twice: the other one has read the log, too. */
+    /**
+     * Node 4 is the only voter. Its twin, a second process with the same id and another storage, has also read the log.
+     */
     @Test
-    void a_twin_of_the_only_member_does_not_lead() {
+    void a_second_process_with_the_id_of_the_only_member_does_not_become_leader() {
         Cluster cluster = cluster(8, 1);
         cluster.elect(1);
         join(cluster, 4);
@@ -208,9 +213,9 @@ class DecidersTest {
         assertThat(cluster.replica(4).isLeader()).isFalse();
     }
 
-    /** Node 1 knows that it is out, node 2 does not know that it is in. */
+    /** Node 1 knows that it has been removed, but node 2 does not know that it has been added. */
     @Test
-    void who_may_not_campaign_asks_all_the_same() {
+    void a_node_that_may_not_campaign_still_polls_its_peers_so_that_a_leader_is_elected() {
         Cluster cluster = cluster(1, 1);
         cluster.elect(1);
         join(cluster, 2);
@@ -218,7 +223,7 @@ class DecidersTest {
         proposeChange(cluster, 1, 2);
         assertThat(members(cluster, 1)).containsExactly(2);
         assertThat(members(cluster, 2)).containsExactly(1);
-        cluster.tickAll(cluster.parameters.heartbeatTicks()); // it writes down what it knows to be chosen
+        cluster.tickAll(cluster.parameters.heartbeatTicks()); // Node 1 records its chosen prefix.
         cluster.crash(1);
         cluster.restart(1);
         heal(cluster);
@@ -227,11 +232,11 @@ class DecidersTest {
     }
 
     /**
-     * Node 4 alone chose slot 2, and has a twin, which knows nothing. The twin has promised to node 1 before that learns from slot 1 which of
-     * them is meant.
+     * Node 4 alone has chosen slot 2. Its twin, a second process with the same id and an empty storage, promises node
+     * 1's ballot before node 1 learns from slot 1 which storage belongs to node 4.
      */
     @Test
-    void what_a_twin_has_promised_is_forgotten_when_the_log_names_the_other() {
+    void a_promise_is_discarded_when_the_log_names_a_different_storage_for_its_sender() {
         Cluster cluster = cluster(1, 1, 2, 3);
         cluster.elect(2);
         cluster.settle();
@@ -251,7 +256,7 @@ class DecidersTest {
         cluster.severed = flight -> flight.message() instanceof Accept;
         cluster.elect(1);
         cluster.step(1, new Input.Met(4, 401));
-        ask(cluster, new Value.Reconfigure(8, 0, voters(1, 2, 3, 4))); // so it is asked, too
+        ask(cluster, new Value.Reconfigure(8, 0, voters(1, 2, 3, 4))); // This makes node 1 send a Prepare to the twin.
         for (int i = 0; i < 2 * cluster.parameters.heartbeatTicks(); i++) {
             cluster.tick(1);
             cluster.settle();
@@ -271,9 +276,9 @@ class DecidersTest {
         assertThat(cluster.node(1).executed).containsEntry(2L, Cluster.value("by 4"));
     }
 
-    /** Node 1 decides alone now. Node 3 hears that from a snapshot, and node 2 would elect it. */
+    /** Node 1 has become the only voter. Node 3 learns this from a snapshot, while node 2 would still elect node 3. */
     @Test
-    void a_snapshot_says_who_decides() {
+    void an_installed_snapshot_updates_the_voters() {
         Cluster cluster = cluster(1, 1, 2, 3);
         cluster.elect(1);
         cluster.settle();
@@ -290,9 +295,9 @@ class DecidersTest {
         assertThat(cluster.replica(3).isLeader()).isFalse();
     }
 
-    /** Node 1 knows that slot 1 is chosen, and has lost what it says: that node 2 decides from now on. */
+    /** Node 1 knows that slot 1 is chosen, but has lost its value: the change that makes node 2 the only voter. */
     @Test
-    void who_has_lost_a_change_does_not_lead() {
+    void a_node_that_has_lost_a_chosen_membership_change_does_not_become_leader() {
         Cluster cluster = cluster(1, 1);
         cluster.elect(1);
         join(cluster, 2);

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
 
-/** When a node campaigns, without the random part. */
+/** Tests when a node campaigns. Jitter is disabled. */
 class ElectionTest {
 
     private static final int T = 20;
@@ -13,7 +13,7 @@ class ElectionTest {
     private final Members members = Founders.members(1, parameters, Configuration.majority(1, 2, 3));
     private final Election election = new Election(1, parameters, members, Founders.learner(members));
 
-    /** {@return for how many ticks it waits for a leader that has just spoken and says no more} */
+    /** {@return the number of ticks from the leader's last message until the node campaigns} */
     private int patience(Ballot leader) {
         election.onLeader(leader);
         Election.State now = election.state();
@@ -33,14 +33,14 @@ class ElectionTest {
     }
 
     @Test
-    void a_leader_that_fails_and_two_who_campaign_at_once_cost_no_patience() {
+    void one_leader_failure_and_one_contested_election_do_not_increase_the_election_timeout() {
         assertThat(patience(new Ballot(1, 2))).isEqualTo(T);
         assertThat(patience(new Ballot(2, 3))).isEqualTo(T);
         assertThat(patience(new Ballot(3, 2))).isEqualTo(T);
     }
 
     @Test
-    void elections_that_follow_each_other_make_it_more_patient_up_to_a_bound() {
+    void repeated_elections_increase_the_election_timeout_up_to_a_maximum() {
         int before = T;
         for (int round = 1; round < 100; round++) {
             int now = patience(new Ballot(round, 2 + round % 2));
@@ -51,7 +51,7 @@ class ElectionTest {
     }
 
     @Test
-    void its_own_campaigns_count_too() {
+    void a_nodes_own_campaigns_also_increase_the_election_timeout() {
         Ballot own = Ballot.ZERO;
         for (int i = 0; i < 100; i++) {
             election.prepare(own);
@@ -61,16 +61,16 @@ class ElectionTest {
     }
 
     @Test
-    void two_who_campaign_in_the_same_round_hold_one_election() {
+    void two_campaigns_in_the_same_round_count_as_one_election() {
         election.onLeader(new Ballot(1, 2));
-        election.prepare(new Ballot(1, 2)); // with 2.1
+        election.prepare(new Ballot(1, 2)); // This node campaigns with ballot 2.1.
         election.onLeader(new Ballot(2, 3));
         assertThat(patience(new Ballot(3, 2))).isEqualTo(T);
         assertThat(patience(new Ballot(4, 2))).isEqualTo(2 * T);
     }
 
     @Test
-    void a_leader_that_lasts_brings_the_usual_patience_back_and_leaves_nothing_behind() {
+    void a_stable_leader_resets_the_election_timeout_and_the_backoff_state() {
         for (int round = 1; round < 100; round++) {
             election.onLeader(new Ballot(round, 2));
         }

@@ -7,14 +7,14 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.multipaxos.core.Message.Prepare;
 import org.junit.jupiter.api.Test;
 
-/** Numbers that no cluster reaches in its life. */
+/** Tests slots and ballot rounds near {@code Long.MAX_VALUE}, which no real cluster reaches. */
 class EndOfRangesTest {
 
     private static final Parameters SMALL = new Parameters(8, 16, 5, 25, 1, 1 << 20, 1 << 20, 1 << 20);
 
     private final Cluster cluster = new Cluster(Configuration.majority(1, 2, 3), SMALL);
 
-    /** All have executed the log up to a slot, which snapshots stand for. */
+    /** Installs a snapshot at the given slot on every node, and elects node 1. */
     private void goTo(long slot) {
         for (Cluster.Node node : cluster.nodes()) {
             node.lastExecuted = slot;
@@ -37,7 +37,7 @@ class EndOfRangesTest {
     }
 
     @Test
-    void a_log_is_written_near_its_last_slot() {
+    void values_are_chosen_near_the_maximum_slot() {
         long begin = Long.MAX_VALUE - 200;
         goTo(begin);
         propose(100);
@@ -47,7 +47,7 @@ class EndOfRangesTest {
     }
 
     @Test
-    void where_slots_end_nothing_is_taken_any_more() {
+    void a_leader_stops_proposing_when_the_slots_are_exhausted() {
         goTo(Long.MAX_VALUE - 40);
         propose(100);
         Replica leader = cluster.replica(1);
@@ -60,7 +60,7 @@ class EndOfRangesTest {
     }
 
     @Test
-    void behind_the_last_round_there_is_none_and_whoever_needs_one_says_so() {
+    void a_node_that_needs_a_ballot_after_the_maximum_round_throws() {
         cluster.elect(1);
         cluster.settle();
         cluster.step(2, new Input.Received(3, new Prepare(new Ballot(Long.MAX_VALUE, 3), 1, 1)));

@@ -19,7 +19,7 @@ class FetchTest {
     }
 
     @Test
-    void the_timeout_stays_at_its_maximum_after_hundreds_of_duplicate_responses_and_resets_after_catching_up() {
+    void the_timeout_stays_capped_after_hundreds_of_duplicate_responses_and_resets_after_catching_up() {
         for (int duplicates = 0; duplicates < 300; duplicates++) {
             fetch.ask(1, 7);
             assertThat(ticksUntilRequest()).isEqualTo((int) Math.min(3 * Math.pow(2, duplicates), 40));

@@ -12,10 +12,10 @@ import java.util.TreeMap;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** How much can happen between two ticks: nothing waits for a heartbeat that could be said when it is true. */
+/** Tests progress between ticks: information that can be sent immediately must not wait for a heartbeat. */
 class FlowTest {
 
-    private static final int SLOTS = 2_000; // many times the ring
+    private static final int SLOTS = 2_000; // Many times the size of the ring.
 
     private final Parameters parameters = new Parameters(16, 32, 5, 25, 1, 1024, 1 << 20, 1 << 20);
     private final Cluster cluster = new Cluster(Configuration.majority(1, 2, 3), parameters);
@@ -23,7 +23,7 @@ class FlowTest {
     private void propose(int slots) {
         for (int i = 0; i < slots; i++) {
             assertThat(cluster.replica(1).openSlots())
-                    .as("slots that are open behind %d", i)
+                    .as("available slots after %d proposals", i)
                     .isPositive();
             cluster.propose(1, "v" + i);
             cluster.settle();
@@ -32,7 +32,7 @@ class FlowTest {
 
     @Test
     @Tag("long")
-    void a_leader_goes_on_without_a_heartbeat() {
+    void a_leader_makes_progress_without_heartbeats() {
         cluster.elect(1);
         cluster.settle();
         propose(SLOTS);
@@ -41,7 +41,7 @@ class FlowTest {
 
     @Test
     @Tag("long")
-    void a_leader_goes_on_without_a_heartbeat_while_a_member_is_away() {
+    void a_leader_makes_progress_without_heartbeats_while_a_member_is_down() {
         cluster.elect(1);
         cluster.settle();
         cluster.crash(3);
@@ -50,7 +50,7 @@ class FlowTest {
     }
 
     @Test
-    void a_member_that_returns_fetches_all_that_it_lacks_once_it_has_begun() {
+    void a_restarted_member_fetches_all_missing_slots_without_pausing() {
         cluster.elect(1);
         cluster.settle();
         cluster.crash(3);
@@ -65,7 +65,7 @@ class FlowTest {
     }
 
     @Test
-    void a_member_that_returns_votes_again_however_much_is_chosen_meanwhile() {
+    void a_restarted_member_votes_again_even_under_continuous_load() {
         Parameters small = new Parameters(4, 12, 5, 25, 1, 1 << 18, 1 << 20, 1 << 20);
         Cluster busy = new Cluster(Configuration.majority(1, 2, 3), small);
         busy.elect(1);
@@ -84,7 +84,7 @@ class FlowTest {
             if (busy.replica(1).openSlots() > 0) {
                 busy.propose(1, "meanwhile " + round);
             }
-            for (Cluster.Flight flight : List.copyOf(busy.network)) { // what follows from it arrives in the next round
+            for (Cluster.Flight flight : List.copyOf(busy.network)) { // Responses arrive in the next round.
                 votes |= flight.from() == 3
                         && flight.message() instanceof Message.Accepted vote
                         && !vote.slots().isEmpty();
@@ -95,8 +95,8 @@ class FlowTest {
     }
 
     @Test
-    void a_member_that_missed_something_keeps_memory_for_it_and_fetches_it_without_a_pause() {
-        Parameters small = new Parameters(64, 128, 5, 25, 1, 250, 500, 500); // a chunk is one value, a budget five
+    void a_member_reserves_memory_for_missed_slots_and_fetches_them_without_pausing() {
+        Parameters small = new Parameters(64, 128, 5, 25, 1, 250, 500, 500); // A chunk holds one value, a budget five.
         Cluster crowded = new Cluster(Configuration.majority(1, 2, 3), small);
         crowded.elect(1);
         crowded.settle();
@@ -121,8 +121,9 @@ class FlowTest {
     }
 
     @Test
-    void want_of_memory_at_a_member_that_is_needed_costs_no_more_than_a_heartbeat() {
-        Parameters small = new Parameters(64, 128, 5, 25, 1, 250, 500, 1000); // twice as much is retained as in flight
+    void a_quorum_member_that_is_short_of_memory_delays_progress_by_at_most_a_heartbeat() {
+        // The retained limit is twice the in-flight limit.
+        Parameters small = new Parameters(64, 128, 5, 25, 1, 250, 500, 1000);
         Cluster crowded = new Cluster(Configuration.majority(1, 2, 3), small);
         crowded.elect(1);
         crowded.settle();
@@ -143,7 +144,7 @@ class FlowTest {
     }
 
     @Test
-    void memory_stays_bounded_while_one_slot_does_not_arrive_anywhere() {
+    void memory_stays_bounded_while_one_slot_reaches_no_follower() {
         Parameters small = new Parameters(64, 128, 5, 25, 1, 250, 500, 1000);
         Cluster crowded = new Cluster(Configuration.majority(1, 2, 3), small);
         crowded.elect(1);
@@ -168,19 +169,19 @@ class FlowTest {
     }
 
     @Test
-    void a_member_far_away_catches_up_with_more_than_a_chunk_for_each_round_trip() {
-        int way = 4; // in ticks; there and back is longer than a heartbeat
+    void a_distant_member_fetches_more_than_one_chunk_per_round_trip() {
+        int way = 4; // In ticks. A round trip is longer than the heartbeat interval.
         Cluster far = new Cluster(Configuration.majority(1, 2, 3), new Parameters(64, 128, 5, 25, 1, 1024, 1 << 20, 0));
         far.elect(1);
         far.settle();
         far.crash(3);
-        String text = "x".repeat(200); // of which a chunk holds less than is proposed in a round trip
+        String text = "x".repeat(200); // A chunk holds fewer values than are proposed per round trip.
         for (int i = 0; i < SLOTS / 4; i++) {
             far.propose(1, text + i);
             far.settle();
         }
         far.restart(3);
-        Map<Long, Integer> asked = new TreeMap<>(); // how often, by the first slot
+        Map<Long, Integer> asked = new TreeMap<>(); // Request counts, keyed by first slot.
         Deque<List<Cluster.Flight>> underWay = new ArrayDeque<>();
         int ticks = 0;
         while (far.replica(3).chosenUpTo() + 2L * way < far.replica(1).chosenUpTo() && ticks < SLOTS) {
@@ -198,13 +199,13 @@ class FlowTest {
         }
         assertThat(ticks).isLessThan(SLOTS);
         assertThat(asked.values().stream().filter(times -> times > 1).count())
-                .as("questions that were repeated though the answer was on its way")
-                .isLessThanOrEqualTo(3); // each of them has the next ones wait for longer
+                .as("requests that were repeated while the response was in flight")
+                .isLessThanOrEqualTo(3); // Each repetition increases the timeout of later requests.
     }
 
     @Test
-    void the_parts_of_an_answer_may_overtake_each_other() {
-        Parameters small = new Parameters(64, 1024, 5, 25, 1, 250, 1 << 20, 1 << 20); // a part is one value
+    void the_parts_of_a_catch_up_response_may_arrive_out_of_order() {
+        Parameters small = new Parameters(64, 1024, 5, 25, 1, 250, 1 << 20, 1 << 20); // A part holds one value.
         Cluster shuffled = new Cluster(Configuration.majority(1, 2, 3), small);
         shuffled.elect(1);
         shuffled.settle();

@@ -1,6 +1,6 @@
 package dev.multipaxos.core;
 
-/** What roles are told of the members where these are the founders. */
+/** Creates the membership objects that the protocol roles need, for a cluster that still has its initial members. */
 final class Founders {
 
     private Founders() {}
@@ -9,12 +9,12 @@ final class Founders {
         return new Members(self, 0, parameters, Register.founded(founders), 0, seat -> {});
     }
 
-    /** Nothing is chosen yet. */
+    /** {@return a learner with an empty log} */
     static Learner learner(Members members) {
         return new Learner(new ReplicatedLog(16, 0), members, Durable.EMPTY);
     }
 
-    /** All of a configuration, seated in the order of their ids. */
+    /** {@return the voter set of all members of a configuration, indexed in the order of their ids} */
     static Electorate electorate(Configuration founders) {
         return new Electorate((1L << founders.size()) - 1, founders.quorums());
     }

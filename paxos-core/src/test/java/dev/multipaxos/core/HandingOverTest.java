@@ -10,7 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Leaders that have another member lead, with leases of 100 that are relied on for 90. */
+/** Tests leadership transfer. Leases last 100 time units, and the leader relies on them for 90. */
 class HandingOverTest {
     private static final long LENGTH = 100;
     private static final int ELECTION = Parameters.DEFAULT.electionTicks();
@@ -28,7 +28,7 @@ class HandingOverTest {
         return cluster;
     }
 
-    /** Node 1 leads, and has leases from the others. */
+    /** Elects node 1 and lets it acquire leases from the other nodes. */
     private void lead() {
         cluster.elect(1);
         cluster.settle();
@@ -45,25 +45,27 @@ class HandingOverTest {
     }
 
     @Test
-    void another_member_leads_at_once_though_leases_last() {
+    void the_target_becomes_leader_immediately_despite_unexpired_leases() {
         lead();
         cluster.propose(1, "a");
         cluster.settle();
         cluster.step(1, new Input.HandOver(3));
         assertThat(cluster.replica(1).isLeader()).isFalse();
         assertThat(cluster.replica(1).leaseUntil()).isEqualTo(Long.MIN_VALUE);
-        cluster.settle(); // no tick, and no time
+        cluster.settle(); // No tick occurs and no time passes.
         assertThat(cluster.replica(3).isLeader()).isTrue();
         assertThat(cluster.replica(1).leader()).isEqualTo(3);
         assertThat(cluster.replica(2).leader()).isEqualTo(3);
-        assertThat(cluster.replica(3).leaseUntil()).as("granted anew").isEqualTo(LENGTH - 10);
+        assertThat(cluster.replica(3).leaseUntil())
+                .as("the lease granted to the new leader")
+                .isEqualTo(LENGTH - 10);
         cluster.propose(3, "b");
         cluster.settle();
         assertThat(cluster.choices.values()).containsExactly(Cluster.value("a"), Cluster.value("b"));
     }
 
     @Test
-    void whoever_is_furthest_leads_if_nobody_is_named_and_nobody_who_cannot() {
+    void an_ineligible_target_is_ignored_and_the_default_target_is_the_most_up_to_date_member() {
         lead();
         cluster.severed = flight -> flight.to() == 2 && flight.message() instanceof Message.Accept;
         cluster.propose(1, "a");
@@ -72,13 +74,15 @@ class HandingOverTest {
         cluster.severed = flight -> false;
         cluster.step(1, new Input.HandOver(3, List.of(3)));
         cluster.step(1, new Input.HandOver(4));
-        assertThat(cluster.replica(1).isHandingOver()).as("to whom?").isFalse();
+        assertThat(cluster.replica(1).isHandingOver())
+                .as("neither target is eligible")
+                .isFalse();
         cluster.step(1, new Input.HandOver(0));
         assertThat(cluster.network).extracting(Cluster.Flight::to).containsExactly(3);
     }
 
     @Test
-    void nothing_new_is_proposed_until_all_is_chosen_and_after_a_while_the_leader_goes_on() {
+    void a_transfer_blocks_proposals_until_all_slots_are_chosen_and_is_aborted_after_a_timeout() {
         lead();
         Ballot ballot = cluster.replica(1).ballot();
         cluster.severed = flight -> flight.message() instanceof Message.Accept;
@@ -101,12 +105,14 @@ class HandingOverTest {
         cluster.step(1, new Input.HandOver(0));
         cluster.severed = flight -> false;
         cluster.tickAll(Parameters.DEFAULT.heartbeatTicks() + 1);
-        assertThat(cluster.replica(1).isLeader()).as("it is chosen now").isFalse();
+        assertThat(cluster.replica(1).isLeader())
+                .as("the transfer completes once the value is chosen")
+                .isFalse();
         assertThat(cluster.choices.values()).containsExactly(Cluster.value("a"));
     }
 
     @Test
-    void a_candidate_that_crashes_costs_as_much_as_a_leader_that_does() {
+    void a_normal_election_follows_if_the_transfer_target_crashes() {
         lead();
         cluster.step(1, new Input.HandOver(3));
         cluster.crash(3);
@@ -122,7 +128,7 @@ class HandingOverTest {
     }
 
     @Test
-    void what_was_granted_to_a_later_ballot_of_the_same_node_stays() {
+    void a_stale_transfer_does_not_release_a_lease_granted_to_a_later_ballot_of_the_same_node() {
         lead();
         final Ballot first = cluster.replica(1).ballot();
         cluster.step(1, new Input.HandOver(3));
@@ -140,26 +146,26 @@ class HandingOverTest {
         cluster.network.clear();
 
         cluster.step(3, new Input.Received(1, late));
-        assertThat(cluster.network).as("nobody campaigns").isEmpty();
+        assertThat(cluster.network).as("no node campaigns").isEmpty();
         assertThat(cluster.replica(1).leaseUntil()).isEqualTo(LENGTH - 10);
     }
 
     @Test
-    void a_late_question_for_a_lease_does_not_make_a_grant_an_older_one() {
+    void a_delayed_lease_request_does_not_lower_the_ballot_of_a_grant() {
         Ballot first = new Ballot(1, 1);
         Ballot second = new Ballot(2, 1);
         cluster.step(2, new Input.Received(1, new Heartbeat(second, 0, 0, 0, LENGTH, 0)));
         cluster.step(2, new Input.Received(1, new Heartbeat(first, 0, 0, 0, LENGTH, 0)));
         cluster.step(2, new Input.Received(3, new Prepare(new Ballot(3, 3), 1, 1, first)));
         assertThat(cluster.replica(2).promised())
-                .as("2 never promised anything")
+                .as("node 2 has not promised any ballot")
                 .isEqualTo(Ballot.ZERO);
         cluster.step(2, new Input.Received(3, new Prepare(new Ballot(3, 3), 1, 1, second)));
         assertThat(cluster.replica(2).promised()).isEqualTo(new Ballot(3, 3));
     }
 
     @Test
-    void who_is_told_twice_campaigns_once_and_asks_for_no_pre_votes() {
+    void a_target_that_receives_take_over_twice_campaigns_once_and_skips_the_pre_vote() {
         lead();
         cluster.step(1, new Input.HandOver(2));
         TakeOver wanted = (TakeOver) said(TakeOver.class);
@@ -176,7 +182,7 @@ class HandingOverTest {
     }
 
     @Test
-    void a_leader_that_was_removed_hands_over_when_it_is_not_needed_any_more() {
+    void a_removed_leader_transfers_leadership_when_it_is_no_longer_needed() {
         lead();
         cluster.step(
                 1,

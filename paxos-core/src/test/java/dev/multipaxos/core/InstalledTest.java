@@ -11,12 +11,12 @@ import dev.multipaxos.core.Message.Prepare;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** A snapshot of another member takes the place of the log up to its end. */
+/** Tests installing another member's snapshot, which replaces the log up to the snapshot's slot. */
 class InstalledTest {
 
     private final Cluster cluster = Cluster.of(1, 2, 3);
 
-    /** Nodes 1 and 2 have executed this many slots, node 3 has just come back and knows nothing. */
+    /** Lets nodes 1 and 2 execute the given number of slots while node 3 is down, and then restarts node 3. */
     private void missed(int slots) {
         cluster.elect(1);
         cluster.settle();
@@ -29,7 +29,7 @@ class InstalledTest {
     }
 
     @Test
-    void a_follower_goes_on_behind_the_end_of_a_snapshot() {
+    void a_follower_continues_after_the_last_slot_of_the_snapshot() {
         missed(5);
         Ballot promised = cluster.replica(3).promised();
         cluster.install(3, 1, 5);
@@ -45,7 +45,7 @@ class InstalledTest {
     }
 
     @Test
-    void what_was_accepted_above_stays_and_the_prefix_goes_on_over_what_was_chosen_there() {
+    void votes_after_the_snapshot_are_kept_and_the_prefix_extends_over_chosen_slots() {
         missed(5);
         Ballot ballot = new Ballot(9, 1);
         cluster.step(3, new Input.Received(1, new Accept(ballot, 2, value("lost"), 0)));
@@ -69,7 +69,7 @@ class InstalledTest {
     }
 
     @Test
-    void a_candidate_that_waits_for_what_it_lacks_campaigns_at_once() {
+    void a_candidate_that_waits_for_missing_slots_campaigns_as_soon_as_a_snapshot_covers_them() {
         missed(5);
         while (cluster.replica(3).role() != Role.CANDIDATE) {
             cluster.tick(3);
@@ -90,7 +90,7 @@ class InstalledTest {
     }
 
     @Test
-    void a_leader_that_proposed_what_a_snapshot_hides_steps_down_and_says_no_more_at_that_ballot() {
+    void a_leader_steps_down_and_abandons_its_ballot_if_a_snapshot_covers_its_own_proposal() {
         cluster.elect(1);
         cluster.settle();
         cluster.propose(1, "mine");
@@ -113,7 +113,7 @@ class InstalledTest {
     }
 
     @Test
-    void a_leader_that_proposed_nothing_there_leads_on_behind_it_and_keeps_its_reads() {
+    void a_leader_without_proposals_in_the_snapshot_range_stays_leader_and_keeps_its_reads() {
         missed(5);
         cluster.network.clear();
         cluster.severed = flight -> flight.message() instanceof CatchUpReply;
@@ -133,19 +133,19 @@ class InstalledTest {
     }
 
     @Test
-    void a_snapshot_beyond_all_that_a_leader_knows_moves_its_next_slot() {
+    void a_snapshot_beyond_the_leaders_log_advances_its_next_slot() {
         cluster.elect(1);
         cluster.settle();
         Cluster.Node node = cluster.node(1);
         node.lastExecuted = 10_000_000_000L;
-        cluster.step(1, new Input.Installed(10_000_000_000L)); // goes over the gap in one leap
+        cluster.step(1, new Input.Installed(10_000_000_000L)); // Skips the gap in one step.
         assertThat(cluster.replica(1).isLeader()).isTrue();
         assertThat(cluster.replica(1).slotIn()).isEqualTo(10_000_000_001L);
         assertThat(cluster.replica(1).top()).isEqualTo(10_000_000_000L);
     }
 
     @Test
-    void a_snapshot_that_ends_below_what_is_executed_or_comes_again_changes_nothing() {
+    void an_older_or_duplicate_snapshot_has_no_effect() {
         missed(5);
         cluster.install(3, 1, 5);
         ReplicaState state = cluster.replica(3).state();
@@ -160,7 +160,7 @@ class InstalledTest {
     }
 
     @Test
-    void a_journal_that_stands_on_a_snapshot_that_is_lost_is_no_contradiction() {
+    void a_node_rebuilds_from_its_peers_if_its_journal_depends_on_a_lost_snapshot() {
         missed(5);
         cluster.install(3, 1, 5);
         cluster.propose(1, "next");

@@ -10,8 +10,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * An answer to a Prepare that is larger than what a transport queues for a peer (16 MiB by default; a leader may have 27 MiB in
- * flight), or than the members' share of the receiver's mailbox (20 MiB): what is beyond is dropped.
+ * Tests a response to a Prepare that exceeds the transport's queue for a peer (16 MiB by default, while a leader may
+ * have 27 MiB in flight) or the members' share of the receiver's mailbox (20 MiB). The excess is dropped.
  */
 class LargePromiseTest {
 
@@ -20,12 +20,12 @@ class LargePromiseTest {
 
     @ParameterizedTest
     @ValueSource(longs = {40_000, 16_000})
-    void a_promise_larger_than_the_transports_queue_does_not_keep_everybody_from_leading(long outboxBytes) {
+    void a_promise_larger_than_the_transport_queue_does_not_prevent_an_election(long outboxBytes) {
         Parameters parameters = new Parameters(1024, 2048, 5, 25, 1, CHUNK_BYTES, IN_FLIGHT_BYTES, 54_000);
         Cluster cluster = new Cluster(Configuration.majority(1, 2, 3), parameters);
         cluster.elect(1);
         cluster.settle();
-        // The followers' disks are slow: they have accepted all that may be in flight, and the leader has heard of no
+        // The followers' disks are slow: they have accepted the maximum in-flight data, but the leader has received no
         // vote.
         cluster.severed = flight -> flight.message() instanceof Accepted;
         while (cluster.replica(1).openSlots() > 0) {
@@ -35,7 +35,7 @@ class LargePromiseTest {
         cluster.crash(1);
         cluster.network.clear();
 
-        Map<Integer, Long> queued = new HashMap<>(); // by sender; all of it is written between two ticks
+        Map<Integer, Long> queued = new HashMap<>(); // Bytes per sender. The queues drain between two ticks.
         cluster.severed = flight -> {
             if (flight.message() instanceof Promise promise) {
                 long bytes = promise.entries().stream()
@@ -54,6 +54,6 @@ class LargePromiseTest {
             cluster.tickAll(1);
             led = cluster.replica(2).isLeader() || cluster.replica(3).isLeader();
         }
-        assertThat(led).as("two of three nodes are up and hear each other").isTrue();
+        assertThat(led).as("two of three nodes are running and connected").isTrue();
     }
 }

@@ -8,8 +8,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Connections that carry nothing in one direction, or in both, and never heal: whenever a member hears a quorum and is
- * heard by it, commands must be chosen, and leaders must stay.
+ * Tests permanent one-way and two-way link failures. If any member can exchange messages with a quorum, commands must
+ * be chosen and leadership must be stable.
  */
 @Tag("long")
 class LastingCutsTest {
@@ -19,13 +19,13 @@ class LastingCutsTest {
     private static final int WATCHED = 20 * PARAMETERS.electionTicks();
     private static final int SAMPLE = 200;
 
-    /** Who does not hear whom: bit {@code from × size + to}, counted from 0. */
+    /** The failed links. Bit {@code from × size + to} represents one direction, with nodes counted from 0. */
     private record Cuts(int size, long lost) {
         boolean isCut(int from, int to) {
             return (lost >> ((from - 1) * size + to - 1) & 1) != 0;
         }
 
-        /** Whether some member can talk with a majority, itself included. */
+        /** {@return whether some member can exchange messages with a majority, including itself} */
         boolean leavesLeader() {
             return IntStream.rangeClosed(1, size)
                     .anyMatch(one -> IntStream.rangeClosed(1, size)
@@ -36,9 +36,9 @@ class LastingCutsTest {
     }
 
     @Test
-    void three_members_go_on_with_every_set_of_cuts_whoever_led_before() {
+    void three_members_make_progress_with_any_failed_links_and_any_initial_leader() {
         for (long lost = 0; lost < 1 << 9; lost++) {
-            if ((lost & 0b100_010_001) == 0) { // nobody is cut off from itself
+            if ((lost & 0b100_010_001) == 0) { // A node is never cut off from itself.
                 for (int leader = 1; leader <= 3; leader++) {
                     goesOn(new Cuts(3, lost), leader);
                 }
@@ -47,7 +47,7 @@ class LastingCutsTest {
     }
 
     @Test
-    void five_and_seven_members_go_on() {
+    void five_and_seven_members_make_progress_with_random_failed_links() {
         Random random = new Random(1);
         for (int i = 0; i < SAMPLE; i++) {
             int size = i % 2 == 0 ? 5 : 7;
@@ -74,14 +74,14 @@ class LastingCutsTest {
         long round = highestRound(cluster);
         run(cluster, WATCHED);
         assertThat(cluster.choices.size() - chosen)
-                .as("slots chosen in %d ticks, %s, node %d led", WATCHED, cuts, leader)
+                .as("slots chosen in %d ticks, %s, initial leader %d", WATCHED, cuts, leader)
                 .isGreaterThan(WATCHED / 2);
         assertThat(highestRound(cluster) - round)
-                .as("ballots in %d ticks, %s, node %d led", WATCHED, cuts, leader)
+                .as("ballots in %d ticks, %s, initial leader %d", WATCHED, cuts, leader)
                 .isLessThanOrEqualTo(1);
     }
 
-    /** Whoever leads proposes something in each tick. */
+    /** Runs the cluster. Every leader proposes one value per tick. */
     private static void run(Cluster cluster, int ticks) {
         for (int tick = 0; tick < ticks; tick++) {
             for (Cluster.Node node : cluster.nodes()) {

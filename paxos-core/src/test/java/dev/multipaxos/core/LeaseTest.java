@@ -10,7 +10,7 @@ import dev.multipaxos.core.Message.Prepare;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Leases of 100 that are relied on for 90, on clocks that the test sets. */
+/** Tests leases with clocks that the test sets. Leases last 100 time units, and the leader relies on them for 90. */
 class LeaseTest {
     private static final long LENGTH = 100;
     private static final long USE = 90;
@@ -26,7 +26,7 @@ class LeaseTest {
         cluster.step(node, new Input.Now(nanos));
     }
 
-    /** Ticks until the leader asks for leases; what it says is on its way. */
+    /** Ticks the leader until it requests leases, and returns the requests, which are still in flight. */
     private static List<Cluster.Flight> ask(Cluster cluster, int leader) {
         cluster.settle();
         while (cluster.network.isEmpty()) {
@@ -36,15 +36,17 @@ class LeaseTest {
     }
 
     @Test
-    void a_leader_counts_a_lease_from_when_it_asked_for_it() {
+    void a_leader_measures_its_lease_from_the_time_of_the_request() {
         Cluster cluster = cluster(Configuration.majority(1, 2, 3));
         cluster.elect(1);
         cluster.settle();
         now(cluster, 1, 1_000);
-        now(cluster, 2, 50); // another clock
+        now(cluster, 2, 50); // Node 2 has a different clock.
         List<Cluster.Flight> asked = ask(cluster, 1);
         now(cluster, 1, 1_040);
-        assertThat(cluster.replica(1).leaseUntil()).as("of its election, at 0").isEqualTo(USE);
+        assertThat(cluster.replica(1).leaseUntil())
+                .as("the lease from the election at time 0")
+                .isEqualTo(USE);
         cluster.deliver(asked.get(0));
         cluster.settle();
         assertThat(cluster.replica(1).leaseUntil()).isEqualTo(1_000 + USE);
@@ -52,7 +54,7 @@ class LeaseTest {
     }
 
     @Test
-    void of_five_the_older_of_the_two_latest_grants_counts() {
+    void with_five_members_the_older_of_the_two_latest_grants_determines_the_lease() {
         Cluster cluster = cluster(Configuration.majority(1, 2, 3, 4, 5));
         cluster.elect(1);
         for (int granter = 2; granter <= 4; granter++) {
@@ -63,12 +65,12 @@ class LeaseTest {
         }
         cluster.settle();
         assertThat(cluster.replica(1).leaseUntil())
-                .as("at 40 and 30: whoever has a quorum has this node or one of these")
+                .as("every quorum includes the leader or one of the nodes that granted at 30 and 40")
                 .isEqualTo(30 + USE);
     }
 
     @Test
-    void where_all_must_promise_one_grant_does_and_where_one_promise_elects_all_must_grant() {
+    void the_number_of_grants_that_a_lease_needs_depends_on_the_phase_1_quorum_size() {
         Cluster all = cluster(new Configuration(new Quorums(3, 3, 1), 1, 2, 3));
         all.elect(1);
         now(all, 1, 10);
@@ -84,7 +86,9 @@ class LeaseTest {
         ask(one, 1);
         one.drop(flight -> flight.to() == 2);
         one.settle();
-        assertThat(one.replica(1).leaseUntil()).as("of its election").isEqualTo(USE);
+        assertThat(one.replica(1).leaseUntil())
+                .as("the lease from the election")
+                .isEqualTo(USE);
         now(one, 1, 20);
         ask(one, 1);
         one.settle();
@@ -92,16 +96,16 @@ class LeaseTest {
     }
 
     @Test
-    void who_granted_a_lease_promises_nobody_else_anything_until_it_ends() {
+    void a_grantor_promises_no_other_candidate_until_the_lease_expires() {
         Cluster cluster = cluster(Configuration.majority(1, 2, 3));
         cluster.elect(1);
         cluster.settle();
         now(cluster, 2, 1_000);
         ask(cluster, 1);
-        cluster.settle(); // granted until 1100
+        cluster.settle(); // The lease is granted until 1100.
         Ballot old = cluster.replica(1).ballot();
         Ballot higher = new Ballot(old.round() + 7, 3);
-        for (int i = 0; i < Parameters.DEFAULT.electionTicks(); i++) { // until no leader was heard for long
+        for (int i = 0; i < Parameters.DEFAULT.electionTicks(); i++) { // Let the election timeout expire.
             cluster.tick(2);
         }
         now(cluster, 2, 1_099);
@@ -114,14 +118,16 @@ class LeaseTest {
         assertThat(cluster.replica(2).promised()).isEqualTo(old);
 
         cluster.step(2, new Input.Received(1, new Prepare(new Ballot(old.round() + 1, 1), 1)));
-        assertThat(cluster.replica(2).promised()).as("its own node may").isEqualTo(new Ballot(old.round() + 1, 1));
+        assertThat(cluster.replica(2).promised())
+                .as("the lease holder may raise its ballot")
+                .isEqualTo(new Ballot(old.round() + 1, 1));
         now(cluster, 2, 1_100);
         cluster.step(2, new Input.Received(3, new Prepare(higher, 1)));
         assertThat(cluster.replica(2).promised()).isEqualTo(higher);
     }
 
     @Test
-    void who_granted_a_lease_does_not_campaign_until_it_ends() {
+    void a_grantor_does_not_campaign_until_the_lease_expires() {
         Cluster cluster = cluster(Configuration.majority(1, 2, 3));
         cluster.elect(1);
         now(cluster, 2, 1_000);
@@ -137,7 +143,7 @@ class LeaseTest {
     }
 
     @Test
-    void who_was_started_again_promises_nothing_until_what_it_may_have_granted_has_ended_but_votes() {
+    void a_restarted_node_votes_but_does_not_promise_until_earlier_grants_have_expired() {
         Cluster cluster = cluster(Configuration.majority(1, 2, 3));
         cluster.elect(1);
         cluster.settle();
@@ -159,7 +165,7 @@ class LeaseTest {
         cluster.severed = flight -> flight.from() == 3 || flight.to() == 3;
         cluster.propose(1, "a");
         cluster.settle();
-        assertThat(cluster.choices).as("by the votes of 1 and 2").hasSize(1);
+        assertThat(cluster.choices).as("chosen by the votes of nodes 1 and 2").hasSize(1);
 
         now(cluster, 2, 100);
         cluster.step(2, new Input.Received(3, new Prepare(higher, 1)));
@@ -167,7 +173,7 @@ class LeaseTest {
     }
 
     @Test
-    void nothing_is_granted_for_longer_than_is_on_the_disk_nor_to_a_second_leader() {
+    void a_node_grants_no_lease_beyond_its_durable_limit_and_none_to_a_second_leader() {
         Cluster cluster = cluster(Configuration.majority(1, 2, 3));
         cluster.step(2, new Input.MayGrantLeases(LENGTH - 1));
         cluster.elect(1);
@@ -180,7 +186,7 @@ class LeaseTest {
         cluster.step(2, new Input.MayGrantLeases(LENGTH));
         cluster.step(2, new Input.Received(1, asking(cluster.replica(1).ballot())));
         Ballot another = new Ballot(cluster.replica(1).ballot().round() + 1, 3);
-        cluster.step(2, new Input.Received(3, asking(another))); // elected by others
+        cluster.step(2, new Input.Received(3, asking(another))); // Other nodes have elected node 3.
         assertThat(acks(cluster))
                 .containsExactly(
                         new HeartbeatAck(cluster.replica(1).ballot(), 0, 0, LENGTH, 77),
@@ -196,12 +202,12 @@ class LeaseTest {
     }
 
     @Test
-    void a_leader_that_has_not_recovered_yet_or_gives_up_holds_none() {
+    void a_leader_holds_no_lease_before_recovery_completes_or_after_it_steps_down() {
         Cluster cluster = cluster(Configuration.majority(1, 2, 3));
         cluster.elect(1);
         cluster.severed = flight -> (flight.message() instanceof Message.Accept && flight.to() == 3)
                 || flight.message() instanceof Message.Accepted;
-        cluster.propose(1, "a"); // 2 has voted for it
+        cluster.propose(1, "a"); // Node 2 votes for the value.
         cluster.settle();
         cluster.nodes().forEach(node -> now(cluster, node.id, 1_000));
         cluster.crash(1);
@@ -210,7 +216,7 @@ class LeaseTest {
         cluster.deliverAll(flight -> !(flight.message() instanceof Message.Accept));
         assertThat(cluster.replica(2).isLeader()).isTrue();
         assertThat(cluster.replica(2).leaseUntil())
-                .as("what 1 proposed may be acknowledged")
+                .as("node 1's proposal may have been acknowledged")
                 .isEqualTo(NEVER);
 
         cluster.severed = flight -> false;
@@ -221,7 +227,7 @@ class LeaseTest {
     }
 
     @Test
-    void a_grant_that_nobody_can_have_asked_for_yet_does_not_count() {
+    void a_grant_with_a_request_time_in_the_future_is_ignored() {
         Cluster cluster = cluster(Configuration.majority(1, 2, 3));
         cluster.elect(1);
         cluster.settle();
@@ -235,7 +241,7 @@ class LeaseTest {
     }
 
     @Test
-    void what_was_granted_and_is_held_is_part_of_the_state() {
+    void granted_and_held_leases_are_part_of_the_replica_state() {
         Cluster cluster = cluster(Configuration.majority(1, 2, 3));
         cluster.elect(1);
         now(cluster, 1, 10);

@@ -6,12 +6,13 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Members that hear nobody for hours: no pause has grown beyond what a short outage costs, and no number has run over.
+ * Tests members that are isolated for hours. Backoffs must not grow longer than after a short outage, and no counter
+ * may overflow.
  */
 @Tag("long")
 class LongOutageTest {
 
-    private static final int HOURS = 3 * 60 * 60 * 100; // in ticks of 10 ms
+    private static final int HOURS = 3 * 60 * 60 * 100; // In ticks of 10 ms.
     private static final Parameters PARAMETERS = new Parameters(16, 32, 5, 25, 1, 1 << 20, 1 << 20, 1 << 20);
     private static final int SOON = 20 * PARAMETERS.electionTicks();
 
@@ -29,7 +30,7 @@ class LongOutageTest {
         cluster.severed = flight -> false;
     }
 
-    /** Lets time pass until a command of each member is executed everywhere. */
+    /** Asserts that the cluster soon has a leader and that every member executes a new command. */
     private void goesOnSoon() {
         for (int i = 0; i < SOON; i++) {
             cluster.tickAll(1);
@@ -44,7 +45,7 @@ class LongOutageTest {
     }
 
     @Test
-    void a_member_that_was_alone_comes_back_and_disturbs_nobody() {
+    void an_isolated_follower_rejoins_without_disrupting_the_leader() {
         cluster.elect(1);
         cluster.settle();
         Ballot led = cluster.replica(1).promised();
@@ -55,7 +56,7 @@ class LongOutageTest {
     }
 
     @Test
-    void a_leader_that_was_alone_follows_or_leads_again() {
+    void an_isolated_leader_rejoins_as_follower_or_leader() {
         cluster.elect(1);
         cluster.settle();
         aloneForHours(1);
@@ -63,7 +64,7 @@ class LongOutageTest {
     }
 
     @Test
-    void members_that_were_all_alone_elect_a_leader() {
+    void members_that_were_all_isolated_elect_a_leader() {
         aloneForHours(1, 2, 3);
         goesOnSoon();
     }

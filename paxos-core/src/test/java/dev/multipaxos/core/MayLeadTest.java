@@ -43,7 +43,7 @@ class MayLeadTest {
     }
 
     @Test
-    void a_candidate_that_may_not_lead_any_more_gives_its_campaign_up() {
+    void a_candidate_that_may_no_longer_lead_abandons_its_campaign() {
         while (cluster.replica(1).role() != Role.CANDIDATE) {
             cluster.tick(1);
         }
@@ -54,7 +54,7 @@ class MayLeadTest {
     }
 
     @Test
-    void a_node_that_may_lead_again_campaigns_when_nobody_leads() {
+    void a_node_that_may_lead_again_campaigns_if_there_is_no_leader() {
         Cluster alone = Cluster.of(1);
         alone.step(1, new Input.MayLead(false));
         alone.tick(1);
@@ -65,7 +65,7 @@ class MayLeadTest {
     }
 
     @Test
-    void the_permission_is_a_part_of_the_state_and_idle_ticks_change_nothing() {
+    void the_permission_to_lead_is_part_of_the_state_and_idle_ticks_leave_the_state_unchanged() {
         Parameters parameters = new Parameters(8, 16, 1, 2, 0, 1024, 1024, 1024);
         Cluster quick = new Cluster(Configuration.majority(1, 2, 3), parameters);
         ReplicaState before = quick.replica(1).state();

@@ -10,7 +10,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class ParametersTest {
 
     @Test
-    void the_least_of_everything_is_taken() {
+    void the_minimum_values_are_accepted() {
         Parameters least = new Parameters(1, 2, 1, 2, 0, 1, 1, 0, 0, 0).withElectionGrowthMax(1);
         assertThat(least.ring()).isEqualTo(2);
     }
@@ -30,7 +30,7 @@ class ParametersTest {
         "1, 2, 1, 2, 1, 1, 0, 5, -1, 1, leaseUseNanos",
         "1, 2, 1, 2, 1, 1, 0, 0, 0, 0, electionGrowthMax must"
     })
-    void what_cannot_work_is_refused_and_named(
+    void an_invalid_parameter_is_rejected_by_name(
             int alpha,
             int ring,
             int heartbeat,

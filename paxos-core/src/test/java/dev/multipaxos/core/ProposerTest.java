@@ -8,7 +8,7 @@ import dev.multipaxos.core.Message.CatchUpReply;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** How much a leader has on its way. */
+/** Tests the limits on a leader's in-flight proposals. */
 class ProposerTest {
 
     private static final String TEXT = "x".repeat(99);
@@ -19,7 +19,7 @@ class ProposerTest {
             new Parameters(64, 128, 5, 25, 1, CHUNK_BYTES, IN_FLIGHT_BYTES, IN_FLIGHT_BYTES);
     private final Cluster cluster = new Cluster(Configuration.majority(1, 2, 3), parameters);
 
-    /** Node 1 leads, and nobody hears of what it proposes. */
+    /** Elects node 1, proposes values up to its in-flight limit, and drops all its messages. */
     private void proposeInVain() {
         cluster.elect(1);
         cluster.settle();
@@ -30,7 +30,7 @@ class ProposerTest {
     }
 
     @Test
-    void what_is_sent_again_at_a_time_is_a_chunk_of_the_lowest_slots() {
+    void a_retransmission_contains_one_chunk_of_the_lowest_slots() {
         proposeInVain();
         for (int i = 0; i < 3 * parameters.heartbeatTicks() && repeated().size() < 3; i++) {
             cluster.network.clear();
@@ -47,7 +47,7 @@ class ProposerTest {
     }
 
     @Test
-    void what_others_say_is_chosen_is_not_on_its_way_any_more() {
+    void slots_that_a_peer_reports_as_chosen_no_longer_count_as_in_flight() {
         proposeInVain();
         assertThat(cluster.replica(1).openSlots()).isZero();
         cluster.step(1, new Input.Received(2, new CatchUpReply(1, List.of(value(TEXT + 0), value(TEXT + 1)), 2)));

@@ -18,7 +18,7 @@ class QuorumReadsTest {
     }
 
     @Test
-    void a_follower_needs_no_leader_to_know_what_was_acknowledged() {
+    void a_follower_confirms_a_read_without_a_leader() {
         Cluster cluster = Cluster.of(1, 2, 3);
         cluster.elect(1);
         proposeSome(cluster, "before");
@@ -30,7 +30,7 @@ class QuorumReadsTest {
     }
 
     @Test
-    void a_read_waits_for_what_a_member_has_accepted_and_runs_behind_it() {
+    void a_read_waits_until_the_slots_that_a_member_has_accepted_are_executed() {
         Cluster cluster = Cluster.of(1, 2, 3);
         cluster.elect(1);
         cluster.severed = flight -> flight.to() == 3 && !isAboutReads(flight);
@@ -45,7 +45,7 @@ class QuorumReadsTest {
     }
 
     @Test
-    void a_read_that_hears_no_quorum_is_refused_before_another_leader_could_be_elected() {
+    void a_read_without_a_quorum_is_refused_within_the_election_timeout() {
         Cluster cluster = Cluster.of(1, 2, 3);
         cluster.elect(1);
         cluster.severed = flight -> flight.to() == 3 || flight.from() == 3;
@@ -57,9 +57,9 @@ class QuorumReadsTest {
         assertThat(cluster.replica(3).state().memory().quorumReads()).isNull();
     }
 
-    /** Slot 4 is the last one of node 1, and node 9 has no more than slot 3 when it asks. */
+    /** Slot 4 is the last slot that node 1 governs. Node 9 has only reached slot 3 when it starts the read. */
     @Test
-    void members_that_do_not_decide_about_the_slot_behind_their_answer_are_not_enough() {
+    void a_read_needs_a_quorum_of_the_configuration_that_governs_the_slot_after_the_reported_one() {
         Parameters parameters = Changes.parameters(4);
         Members members = Founders.members(9, parameters, Configuration.majority(1));
         members.install(3, members.register().after(1, new Value.Reconfigure(7, 0, Configuration.majority(2))));
@@ -90,7 +90,7 @@ class QuorumReadsTest {
     }
 
     @Test
-    void a_member_that_has_lost_votes_does_not_answer() {
+    void a_member_that_has_lost_votes_does_not_respond() {
         Cluster cluster = Cluster.of(1, 2, 3);
         cluster.elect(1);
         cluster.severed = flight -> flight.to() == 3;
@@ -106,7 +106,7 @@ class QuorumReadsTest {
     }
 
     @Test
-    void an_answer_to_an_earlier_life_counts_for_nothing() {
+    void a_response_to_a_request_from_before_a_restart_is_ignored() {
         Cluster cluster = Cluster.of(1, 2, 3);
         cluster.elect(1);
         cluster.step(3, new Input.QuorumRead(7));
@@ -116,7 +116,7 @@ class QuorumReadsTest {
         cluster.deliverAll(flight -> flight.to() != 3);
         assertThat(cluster.choices).hasSize(1);
         cluster.restart(3);
-        cluster.step(3, new Input.QuorumRead(1 << 20)); // numbered as the runtime does: higher in each life
+        cluster.step(3, new Input.QuorumRead(1 << 20)); // As in the runtime, tokens are higher after a restart.
         cluster.deliverAll(flight -> flight.message() instanceof QuorumReadReply);
         assertThat(cluster.node(3).readyReads).isEmpty();
     }

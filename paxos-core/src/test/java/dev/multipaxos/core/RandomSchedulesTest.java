@@ -14,28 +14,32 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Random schedules over real replicas and drivers: loss, duplication, any order, cuts, slow disks and state machines, crashes
- * that lose what was not synced. {@link Cluster} checks safety after every event; at the end everything heals, and the group
- * must choose again.
+ * Runs random schedules over real replicas and drivers, with message loss, duplication and reordering, link failures,
+ * slow disks and state machines, and crashes that lose unsynced records. {@link Cluster} checks safety after every
+ * event. At the end all faults are healed, and the group must choose a new value.
  *
- * <p>{@code -Drandom.seeds=N} runs that many seeds, from {@code -Drandom.first=F} on; {@code -Drandom.seed=S} that one alone.
+ * <p>{@code -Drandom.seeds=N} runs N seeds, starting at {@code -Drandom.first=F}. {@code -Drandom.seed=S} runs only
+ * seed S.
  */
 @Tag("long")
 class RandomSchedulesTest {
 
     private static final int EVENTS = 4_000;
-    /** A leader that goes on after learning another choice than its own falls to seed 1560 first. */
+    /**
+     * Seed 1560 is the first to detect a leader that keeps leading after learning that a value other than its own was
+     * chosen.
+     */
     private static final long SEEDS = 1_600;
 
     private static final int KEPT = 200;
 
     @Test
-    void no_schedule_breaks_agreement_and_a_healed_group_goes_on() {
+    void no_schedule_breaks_agreement_and_a_healed_group_makes_progress() {
         run(SEEDS, false);
     }
 
     @Test
-    void a_host_may_call_the_leader_lost_and_shed_the_log_at_any_moment() {
+    void a_host_may_report_the_leader_as_lost_and_shed_the_log_at_any_time() {
         run(SEEDS / 4, true);
     }
 
@@ -51,17 +55,17 @@ class RandomSchedulesTest {
                 throw new AssertionError("seed " + seed + ": " + e.getMessage(), e);
             }
         }
-        assertThat(choices).as("the schedules must let something be chosen").isGreaterThan(seeds * 10);
+        assertThat(choices).as("the schedules must allow values to be chosen").isGreaterThan(seeds * 10);
     }
 
     private static final class Run {
         final SplittableRandom random;
-        final SplittableRandom handing; // of its own, so that runs without hand-overs stay what they were
+        final SplittableRandom handing; // A separate generator, so that transfers do not alter the other runs.
         final double handOvers;
         final boolean isHosted;
         final Cluster cluster;
         final int size;
-        final int needed; // nodes, so that every quorum is there
+        final int needed; // The number of nodes that can form both kinds of quorum.
         final long[] executed;
         final boolean[][] cut;
         final Map<Long, Long> acknowledgedBefore = new HashMap<>();
@@ -74,11 +78,11 @@ class RandomSchedulesTest {
         final boolean[] inCamp;
         int campEvents;
         final double keeps;
-        final int rotting; // the one node whose disk loses records, or 0
+        final int rotting; // The only node whose disk corrupts records, or 0.
         boolean hasRotted;
         final double installs;
-        final Set<String> muted = new HashSet<>(); // kinds of messages that do not reach a node, for a while
-        final List<Cluster.Flight> kept = new ArrayList<>(); // to come again when everybody has forgotten them
+        final Set<String> muted = new HashSet<>(); // Message types that temporarily do not reach a node.
+        final List<Cluster.Flight> kept = new ArrayList<>(); // Old messages that are redelivered much later.
         int values;
         long tokens;
 
@@ -123,7 +127,7 @@ class RandomSchedulesTest {
             camps = random.nextInt(2) == 0 ? 0.005 : 0;
             inCamp = new boolean[size + 1];
             keeps = random.nextInt(2) == 0 ? random.nextDouble() * 0.3 : 0;
-            boolean othersElect = size >= 3 && quorums.phase1() < size; // or what is lost may be missed for ever
+            boolean othersElect = size >= 3 && quorums.phase1() < size; // Otherwise lost records may be unrecoverable.
             installs = random.nextInt(3) == 0 ? 0.005 : 0;
             rotting = othersElect && random.nextInt(2) == 0 ? 1 + random.nextInt(size) : 0;
         }
@@ -198,7 +202,9 @@ class RandomSchedulesTest {
             }
         }
 
-        /** Loses some kinds of messages to one node, so that it learns of the others' deeds by other ways than usual. */
+        /**
+         * Drops some message types to one node, so that the node learns of the others' progress through unusual paths.
+         */
         private void mute(int id) {
             if (random.nextInt(3) == 0) {
                 muted.clear();
@@ -211,8 +217,9 @@ class RandomSchedulesTest {
         }
 
         /**
-         * Sets a leader apart, with a follower or alone, on slow clocks: they do not hear of the leader that the others elect,
-         * but of what it gets chosen. This is where a leader learns choices that it knows nothing of.
+         * Partitions a leader from the rest, alone or with one follower, and slows the clocks on its side. That side
+         * receives no message from the new leader, but can learn the values that the new leader gets chosen. The old
+         * leader thus learns chosen values that it never proposed.
          */
         private boolean pitchCamp() {
             Arrays.fill(inCamp, false);
@@ -227,7 +234,10 @@ class RandomSchedulesTest {
             return pitched;
         }
 
-        /** A pre-vote of the first campaign comes late once more: its answer tells the leader apart what is chosen. */
+        /**
+         * Redelivers a pre-vote of the first campaign. The response reveals the chosen prefix to the partitioned
+         * leader.
+         */
         private void whisper() {
             int from = 1 + random.nextInt(size);
             int to = 1 + random.nextInt(size);
@@ -260,7 +270,10 @@ class RandomSchedulesTest {
             executed[id] = cluster.node(id).lastExecuted;
         }
 
-        /** A snapshot of another node, or of its own past, arrives at a node that may have got further by itself. */
+        /**
+         * Installs a snapshot, taken by another node or earlier by this node. The receiver may already be past the
+         * snapshot.
+         */
         private void install(Cluster.Node node) {
             Cluster.Node from = cluster.node(1 + random.nextInt(size));
             if (node.isUp() && from.lastExecuted > node.snapshot.size()) {
@@ -273,7 +286,7 @@ class RandomSchedulesTest {
             }
         }
 
-        /** An extent of the journal cannot be read any more, mostly near its end. */
+        /** Corrupts a range of the journal, usually near its end. */
         private void rot(Cluster.Node node) {
             int records = node.disk.size();
             int from = records - 1 - random.nextInt(1 + random.nextInt(1 + records));
@@ -295,7 +308,7 @@ class RandomSchedulesTest {
             if (cluster.network.isEmpty()) {
                 return;
             }
-            // mostly near the front, so that old messages do not pile up for ever
+            // Prefer the front of the queue, so that old messages do not accumulate.
             int index = random.nextInt(random.nextInt(cluster.network.size()) + 1);
             Cluster.Flight flight = cluster.network.get(index);
             if (random.nextDouble() < keeps) {
@@ -312,7 +325,7 @@ class RandomSchedulesTest {
                 cluster.network.remove(index);
             } else if (random.nextInt(20) == 0) {
                 cluster.deliver(flight);
-                cluster.network.add(flight); // once more, later
+                cluster.network.add(flight); // Deliver a duplicate later.
             } else {
                 cluster.deliver(flight);
             }
@@ -329,7 +342,7 @@ class RandomSchedulesTest {
             }
         }
 
-        /** Some come back, enough for every quorum; they must find a leader, keep it, and choose again. */
+        /** Recovers enough nodes for every quorum. They must elect a stable leader and choose a new value. */
         private void heal() {
             cluster.syncAtOnce = true;
             cluster.executeAtOnce = true;
@@ -366,7 +379,7 @@ class RandomSchedulesTest {
             cluster.settle();
             cluster.tickAll(10 * cluster.parameters.electionTicks());
             assertThat(cluster.replica(leader).ballot())
-                    .as("a leader that all hear stays")
+                    .as("a leader that reaches all running nodes keeps its ballot")
                     .isEqualTo(ballot);
             assertThat(cluster.node(leader).readyReads)
                     .as("a leader serves reads")
@@ -377,13 +390,16 @@ class RandomSchedulesTest {
                     assertThat(node.executed).as("node %d", node.id).isEqualTo(cluster.choices);
                     assertThat(node.executed.lastEntry().getValue()).isEqualTo(Cluster.value("last"));
                     assertThat(node.replica().isAtRest())
-                            .as("node %d rests", node.id)
+                            .as("node %d is quiescent", node.id)
                             .isTrue();
                 }
             }
         }
 
-        /** With equal time-outs everywhere candidates may tie for ever; a run without jitter gets it from its clock. */
+        /**
+         * Ticks the running nodes. With equal timeouts candidates could tie indefinitely, so a run without jitter skips
+         * ticks at random.
+         */
         private void tickLive(int times) {
             for (int i = 0; i < times; i++) {
                 for (Cluster.Node node : cluster.nodes()) {

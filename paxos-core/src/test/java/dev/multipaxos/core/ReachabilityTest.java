@@ -18,14 +18,17 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** What a replica and its driver need no more they do not keep: the garbage collector finds it. */
+/**
+ * Tests that a replica and its driver release values that they no longer need, so that the garbage collector can
+ * reclaim them.
+ */
 @Timeout(60)
 class ReachabilityTest {
 
     private static final Ballot FIRST = new Ballot(1, 1);
     private static final Ballot SECOND = new Ballot(2, 3);
 
-    /** The world, which remembers nothing. */
+    /** A driver whose journal, network and application keep no references to values. */
     private static final class Node implements Driver.Journal, Driver.Network, Driver.Application {
         final Driver driver;
         long appended;
@@ -53,7 +56,7 @@ class ReachabilityTest {
         }
 
         void turn() {
-            for (int i = 0; i < 3; i++) { // what becomes durable, or is executed, has consequences
+            for (int i = 0; i < 3; i++) { // Completed syncs and executions trigger further effects.
                 driver.durable(hangs ? 0 : appended);
                 driver.handle(new Input.Executed(executed));
                 driver.endTurn();
@@ -89,7 +92,7 @@ class ReachabilityTest {
         public void readLog(int to, long fromSlot, long toSlot, int maxBytes) {}
     }
 
-    /** A value, for as long as somebody keeps it. */
+    /** {@return a new value of the given size} */
     private static Value.Batch value(int bytes) {
         return new Value.Batch(0, Bytes.wrap(new byte[bytes]));
     }
@@ -103,7 +106,7 @@ class ReachabilityTest {
             System.gc();
             LockSupport.parkNanos(1_000_000);
             if (Thread.interrupted()) {
-                throw new AssertionError("it can still be reached");
+                throw new AssertionError("the value is still reachable");
             }
         }
     }
@@ -115,7 +118,7 @@ class ReachabilityTest {
     }
 
     @Test
-    void a_value_that_a_higher_ballot_replaces_is_gone() {
+    void a_value_replaced_at_a_higher_ballot_is_released() {
         Node follower = new Node(1, 2, 3);
         WeakReference<byte[]> replaced = accept(follower, FIRST, 1, 100);
         assertThat(follower.driver.replica().logBytes()).isEqualTo(100);
@@ -126,7 +129,7 @@ class ReachabilityTest {
     }
 
     @Test
-    void a_value_that_comes_too_late_or_too_far_ahead_is_gone() {
+    void a_value_with_a_stale_ballot_or_a_slot_too_far_ahead_is_released() {
         Node follower = new Node(1, 2, 3);
         accept(follower, SECOND, 1, 10);
         awaitGone(accept(follower, FIRST, 2, 100));
@@ -135,7 +138,7 @@ class ReachabilityTest {
     }
 
     @Test
-    void a_value_that_a_choice_learned_from_others_replaces_is_gone() {
+    void a_value_replaced_by_a_chosen_value_from_a_peer_is_released() {
         Node follower = new Node(1, 2, 3);
         WeakReference<byte[]> replaced = accept(follower, FIRST, 1, 100);
         follower.receive(1, new CatchUpReply(1, List.of(value(30)), 1));
@@ -144,7 +147,7 @@ class ReachabilityTest {
     }
 
     @Test
-    void a_value_that_every_member_holds_is_gone() {
+    void a_value_that_every_member_holds_is_released() {
         Node follower = new Node(1, 2, 3);
         WeakReference<byte[]> cleared = accept(follower, FIRST, 1, 100);
         follower.receive(1, new Heartbeat(FIRST, 1, 0, 0));
@@ -156,7 +159,7 @@ class ReachabilityTest {
     }
 
     @Test
-    void a_value_that_a_snapshot_stands_for_is_gone() {
+    void a_value_that_a_snapshot_covers_is_released() {
         Node follower = new Node(1, 2, 3);
         WeakReference<byte[]> below = accept(follower, FIRST, 5, 100);
         follower.driver.handle(new Input.Installed(5));
@@ -165,7 +168,10 @@ class ReachabilityTest {
         awaitGone(below);
     }
 
-    /** Brings a candidate to lead, whose promises hold two values for slot 1; watches the lower ballot's, and the other. */
+    /**
+     * Elects the candidate with promises that contain two values for slot 1. Returns weak references to both values,
+     * that of the lower ballot first.
+     */
     private static List<WeakReference<byte[]>> lead(Node candidate) {
         for (int i = 0; i < 1_000 && candidate.driver.replica().ballot().equals(Ballot.ZERO); i++) {
             candidate.tick(1);
@@ -187,7 +193,7 @@ class ReachabilityTest {
     }
 
     @Test
-    void what_a_new_leader_has_merged_is_gone_when_it_is_chosen_and_held() {
+    void values_merged_by_a_new_leader_are_released_once_the_slot_is_chosen_and_held() {
         Node leader = new Node(1, 2, 3);
         List<WeakReference<byte[]>> merged = lead(leader);
         Ballot ballot = leader.driver.replica().ballot();
@@ -207,7 +213,7 @@ class ReachabilityTest {
 
     @Test
     @Tag("long")
-    void what_a_candidate_has_merged_is_gone_when_it_gives_up() {
+    void values_merged_by_a_candidate_are_released_when_it_steps_down() {
         Node leader = new Node(1, 2, 3);
         List<WeakReference<byte[]>> merged = lead(leader);
         accept(leader, new Ballot(9, 3), 1, 30);
@@ -216,11 +222,11 @@ class ReachabilityTest {
     }
 
     @Test
-    void what_waits_for_the_disk_is_gone_when_it_has_left() {
+    void a_value_in_a_message_that_waits_for_the_disk_is_released_after_sending() {
         Node follower = new Node(1, 2, 3);
         WeakReference<byte[]> told = accept(follower, FIRST, 1, 100);
         follower.hangs = true;
-        follower.receive(3, new Message.Prepare(SECOND, 1)); // answered with the value, behind the disk
+        follower.receive(3, new Message.Prepare(SECOND, 1)); // The promise carries the value and waits for the disk.
         accept(follower, SECOND, 1, 30);
         follower.hangs = false;
         follower.turn();

@@ -33,7 +33,7 @@ class ReadBarrierTest {
 
     @Test
     void
-            a_read_is_confirmed_by_a_quorum_that_answers_its_round_or_a_later_one_and_sees_what_was_chosen_when_it_began() {
+            a_quorum_for_the_same_or_a_later_round_confirms_a_read_at_the_slot_where_it_began() {
         assertThat(ask(71, 10)).isTrue();
         assertThat(ask(72, 12)).isTrue();
         assertThat(reads.openRound()).isEqualTo(2);
@@ -42,14 +42,16 @@ class ReadBarrierTest {
         acknowledge(3, 2);
         assertThat(said).containsExactly("readReady 71 at 10");
         acknowledge(4, 1);
-        assertThat(said).as("an earlier round says nothing of a later one").hasSize(1);
+        assertThat(said)
+                .as("a response to an earlier round does not confirm a later round")
+                .hasSize(1);
         acknowledge(2, 2);
         assertThat(said).containsExactly("readReady 71 at 10", "readReady 72 at 12");
         assertThat(reads.openRound()).isZero();
     }
 
     @Test
-    void reads_that_come_while_too_many_rounds_are_under_way_wait_for_the_next_one() {
+    void reads_wait_for_the_next_round_while_the_maximum_number_of_rounds_is_in_flight() {
         for (int round = 1; round <= ReadBarrier.ROUNDS_MAX; round++) {
             assertThat(ask(round, round)).isTrue();
         }
@@ -66,7 +68,7 @@ class ReadBarrierTest {
     }
 
     @Test
-    void what_waits_is_refused_when_leadership_ends_and_the_next_one_begins_anew() {
+    void pending_reads_are_refused_when_leadership_ends_and_the_next_leadership_starts_fresh() {
         ask(1, 1);
         acknowledge(2, 1);
         reads.onRead(2);
@@ -77,14 +79,14 @@ class ReadBarrierTest {
         ask(3, 3);
         acknowledge(3, 1);
         assertThat(said)
-                .as("the answer to the first round of an earlier ballot is forgotten")
+                .as("the response to the first round of an earlier ballot is discarded")
                 .isEmpty();
         acknowledge(4, 1);
         assertThat(said).containsExactly("readReady 3 at 3");
     }
 
     @Test
-    void what_was_begun_goes_on_in_a_copy() {
+    void rounds_in_flight_continue_in_a_restored_copy() {
         ask(1, 1);
         ask(2, 2);
         acknowledge(2, 2);
