@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 class BackgroundThreadTest {
 
     @Test
-    void a_close_waits_for_the_work_and_the_thread_though_the_caller_is_interrupted() {
+    void close_waits_for_the_task_and_the_thread_even_if_the_caller_is_interrupted() {
         Thread caller = Thread.currentThread();
         AtomicBoolean closed = new AtomicBoolean();
         AtomicReference<Thread> worker = new AtomicReference<>();

@@ -10,17 +10,14 @@ import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/**
- * Sizes with which a page, a batch, a segment or a chunk is just full, or just not, and numbers at the end of their
- * range.
- */
+/** Tests sizes at the boundary of a page, a batch, a segment or a chunk, and numbers at the end of their range. */
 class BordersTest {
 
-    private static final int HEADS_BYTES_MAX = 300; // of the file, of the records, and of the marks between them
+    private static final int HEADS_BYTES_MAX = 300; // file header, record headers and marks
 
     @Tag("long")
     @Test
-    void a_record_that_just_fits_or_just_does_not_comes_back_and_is_trimmed() throws Exception {
+    void a_record_whose_size_is_near_a_boundary_is_recovered_and_can_be_trimmed() throws Exception {
         for (int border : new int[] {4_096, 8_192, FileStorage.SEGMENT_BYTES_MIN, 256 << 10}) {
             for (int bytes = border - HEADS_BYTES_MAX; bytes <= border + 1; bytes++) {
                 List<Stored> all = List.of(Stored.of(1, 1, 10), Stored.of(1, 2, bytes), Stored.of(1, 3, 10));
@@ -49,7 +46,7 @@ class BordersTest {
 
     @Tag("long")
     @Test
-    void a_snapshot_that_just_fills_a_chunk_is_read_as_it_was_written() throws Exception {
+    void a_snapshot_whose_size_is_near_a_chunk_boundary_is_read_back_unchanged() throws Exception {
         MemoryDisk disk = new MemoryDisk();
         long slot = 1;
         for (int border : new int[] {1, 4_096, SnapshotLayout.CHUNK_BYTES, 2 * SnapshotLayout.CHUNK_BYTES}) {
@@ -72,7 +69,7 @@ class BordersTest {
     }
 
     @Test
-    void the_last_slots_and_groups_that_there_can_be_come_back() throws Exception {
+    void records_with_the_highest_possible_slots_and_group_ids_are_recovered() throws Exception {
         long last = Long.MAX_VALUE - 1;
         List<Stored> all =
                 List.of(Stored.of(1, last - 1, 10), Stored.of(1, last, 10), Stored.of(Integer.MAX_VALUE, last, 10));

@@ -35,8 +35,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Everything that a crash may leave, after each operation of some workloads, is recovered from; and a crash in the middle of
- * such a recovery, too. {@code -Dstorage.enumeration=full} tries more of it.
+ * Crashes the storage after each operation of several workloads, and checks that it recovers from every state that the
+ * crash can leave. Crashes during recovery are covered too. {@code -Dstorage.enumeration=full} tries more states.
  */
 @Tag("long")
 class CrashEnumerationTest {
@@ -46,14 +46,14 @@ class CrashEnumerationTest {
 
     private static final int GROUPS = 3;
 
-    /** Of so many recoveries one is interrupted by a second crash, anywhere in it. */
+    /** One in this many recoveries is interrupted by a second crash, at each of its operations. */
     private static final int NESTED_EVERY = FULL ? 5 : 50;
 
     private static final CrashStates.Effort NESTED =
             FULL ? new CrashStates.Effort(12, 20) : new CrashStates.Effort(5, 4);
 
     @Test
-    void formatting_and_the_first_records() throws Exception {
+    void recovers_from_a_crash_while_formatting_and_writing_the_first_records() throws Exception {
         enumerate(25, Spares.AT_ONCE, (life, slots) -> {
             life.begin();
             life.appendAndSync(slots, 1, 100);
@@ -62,14 +62,14 @@ class CrashEnumerationTest {
     }
 
     @Test
-    void batches_of_every_shape_idle_marks_and_a_second_life() throws Exception {
+    void recovers_from_a_crash_during_varied_batches_idle_marks_and_a_restart() throws Exception {
         enumerate(4_000, Spares.AT_ONCE, (life, slots) -> {
             life.begin();
             life.appendAndSync(slots, 1, 10);
             life.appendAndSync(slots, 6, 880); // 12 sectors
             life.idle();
             life.appendAndSync(slots, 2, 300);
-            life.append(slots, 1, 40); // and never synced
+            life.append(slots, 1, 40); // never synced
             life.end();
             life.begin();
             life.appendAndSync(slots, 2, 50);
@@ -79,21 +79,21 @@ class CrashEnumerationTest {
     }
 
     @Test
-    void rotation_into_a_segment_that_was_made_in_advance() throws Exception {
+    void recovers_from_a_crash_during_rotation_into_a_preallocated_segment() throws Exception {
         enumerate(1_000, Spares.AT_ONCE, CrashEnumerationTest::rotate);
     }
 
     @Test
-    void rotation_while_the_next_segment_is_made_late() throws Exception {
+    void recovers_from_a_crash_during_rotation_when_preallocation_is_delayed() throws Exception {
         enumerate(1_000, Spares.LATER, CrashEnumerationTest::rotate);
     }
 
     @Test
-    void rotation_into_a_segment_that_is_made_when_it_is_needed() throws Exception {
+    void recovers_from_a_crash_during_rotation_into_a_segment_that_is_created_on_demand() throws Exception {
         enumerate(1_000, Spares.NEVER, CrashEnumerationTest::rotate);
     }
 
-    /** The process is killed with a spare segment at hand; the next one finds it. */
+    /** Kills the process while a spare segment exists, so that the next process finds the spare. */
     private static void rotate(Life life, Slots slots) throws StorageException {
         life.begin();
         for (int i = 0; i < 3; i++) {
@@ -107,7 +107,7 @@ class CrashEnumerationTest {
     }
 
     @Test
-    void a_record_that_is_larger_than_a_segment() throws Exception {
+    void recovers_from_a_crash_while_writing_a_record_larger_than_a_segment() throws Exception {
         enumerate(250, Spares.AT_ONCE, (life, slots) -> {
             life.begin();
             life.appendAndSync(slots, 1, 30);
@@ -118,21 +118,24 @@ class CrashEnumerationTest {
     }
 
     @Test
-    void trimming_while_files_are_deleted_at_once() throws Exception {
+    void recovers_from_a_crash_during_a_trim_that_deletes_files_immediately() throws Exception {
         enumerate(400, Spares.AT_ONCE, CrashEnumerationTest::trim);
     }
 
     @Test
-    void trimming_while_files_are_deleted_later() throws Exception {
+    void recovers_from_a_crash_during_a_trim_that_deletes_files_later() throws Exception {
         enumerate(400, Spares.LATER, CrashEnumerationTest::trim);
     }
 
     @Test
-    void trimming_by_a_process_that_ends_before_anything_is_deleted() throws Exception {
+    void recovers_from_a_crash_during_a_trim_whose_process_exits_before_deleting_files() throws Exception {
         enumerate(400, Spares.NEVER, CrashEnumerationTest::trim);
     }
 
-    /** Three groups with segments in common; what touches no slot is said again; a second life trims what the first has written. */
+    /**
+     * Trims three groups that share segments. Records without a slot are appended again before each trim. After a
+     * restart, the storage trims records from before the restart.
+     */
     private static void trim(Life life, Slots slots) throws StorageException {
         life.begin();
         life.restate();
@@ -142,7 +145,7 @@ class CrashEnumerationTest {
         life.trim(2);
         life.appendAndSync(slots, 2, 1700);
         life.trim(6);
-        life.append(slots, 1, 1700); // and never synced
+        life.append(slots, 1, 1700); // never synced
         life.isKilled();
         life.begin();
         assertThat(life.gone).as("records that were trimmed").isPositive();
@@ -153,7 +156,7 @@ class CrashEnumerationTest {
     }
 
     @Test
-    void a_sweep_in_which_one_group_leaves_one_is_copied_and_one_is_trimmed() throws Exception {
+    void recovers_from_a_crash_during_a_compaction_that_removes_copies_and_trims_groups() throws Exception {
         enumerate(400, Spares.AT_ONCE, (life, slots) -> {
             life.begin();
             life.restate();
@@ -171,16 +174,19 @@ class CrashEnumerationTest {
     }
 
     @Test
-    void segments_that_were_trimmed_and_are_used_again_at_once() throws Exception {
+    void recovers_from_a_crash_while_trimmed_segments_are_reused_immediately() throws Exception {
         enumerate(2_000, Spares.AT_ONCE, CrashEnumerationTest::useAgain);
     }
 
     @Test
-    void segments_that_were_trimmed_and_are_used_again_later() throws Exception {
+    void recovers_from_a_crash_while_trimmed_segments_are_reused_later() throws Exception {
         enumerate(2_000, Spares.LATER, CrashEnumerationTest::useAgain);
     }
 
-    /** Killed in a segment that was used twice before, with a tail that has no mark; then trimmed and used again once more. */
+    /**
+     * Kills the process in a segment that has been used twice before and whose tail has no mark. Then trims and reuses
+     * the segment once more.
+     */
     private static void useAgain(Life life, Slots slots) throws StorageException {
         life.begin();
         for (int i = 0; i < 4; i++) {
@@ -194,7 +200,7 @@ class CrashEnumerationTest {
         }
         life.appendAndSync(slots, 1, 300);
         assertThat(life.usedBefore()).isTrue();
-        life.append(slots, 1, 900); // and never synced
+        life.append(slots, 1, 900); // never synced
         life.isKilled();
         life.begin();
         assertThat(life.gone).as("records that were trimmed").isPositive();
@@ -208,10 +214,10 @@ class CrashEnumerationTest {
     }
 
     @Test
-    void a_disk_without_room_for_the_next_segment_and_room_that_returns() throws Exception {
+    void recovers_from_a_crash_while_the_disk_fills_up_and_is_freed_again() throws Exception {
         enumerate(1_000, Spares.AT_ONCE, (life, slots) -> {
             life.begin();
-            life.appendAndSync(slots, 3, 1700); // makes the next segment and the reserve
+            life.appendAndSync(slots, 3, 1700); // creates the next segment and the reserve
             life.fill();
             life.appendAndSync(slots, 3, 1700);
             assertThat(life.disk.files()).containsKey(Reserve.FILE);
@@ -229,12 +235,12 @@ class CrashEnumerationTest {
     }
 
     @Test
-    void a_start_on_a_full_disk_that_copies_the_tail_into_the_reserve() throws Exception {
+    void recovers_from_a_crash_while_a_start_on_a_full_disk_copies_the_tail_into_the_reserve() throws Exception {
         enumerate(1_000, Spares.AT_ONCE, (life, slots) -> {
             life.begin();
-            life.appendAndSync(slots, 3, 1700); // makes the next segment and the reserve
+            life.appendAndSync(slots, 3, 1700); // creates the next segment and the reserve
             life.fill();
-            life.appendAndSync(slots, 3, 1700); // in that segment, and no mark
+            life.appendAndSync(slots, 3, 1700); // written to that segment; no mark follows
             life.isKilled();
             assertThat(life.disk.files()).containsKey(Reserve.FILE);
             life.begin();
@@ -249,7 +255,7 @@ class CrashEnumerationTest {
     }
 
     @Test
-    void a_snapshot_then_a_trim_then_a_tail_that_is_copied() throws Exception {
+    void recovers_from_a_crash_during_a_snapshot_a_trim_and_a_tail_copy() throws Exception {
         enumerate(1_000, Spares.AT_ONCE, (life, slots) -> {
             life.begin();
             life.restate();
@@ -261,7 +267,7 @@ class CrashEnumerationTest {
             life.appendAndSync(slots, 2, 1700);
             life.snapshot(8);
             life.trim(8);
-            life.appendAndSync(slots, 1, 1700); // and no mark
+            life.appendAndSync(slots, 1, 1700); // no mark follows
             life.isKilled();
             life.begin();
             assertThat(life.gone).as("records that were trimmed").isPositive();
@@ -273,7 +279,7 @@ class CrashEnumerationTest {
     }
 
     @Test
-    void the_repair_of_a_damaged_copy_of_the_identity() throws Exception {
+    void recovers_from_a_crash_while_repairing_a_corrupt_copy_of_the_identity() throws Exception {
         Life before = new Life(new RecordedDisk(Map.of()), Spares.AT_ONCE, 0, Said.NOTHING, null);
         before.begin();
         before.appendAndSync(new Slots(0), 1, 100);
@@ -286,15 +292,15 @@ class CrashEnumerationTest {
         });
     }
 
-    /** A key for the first life, another one for the second, none for the third. */
+    /** The first run uses one key, the second run another key, and the third run no key. */
     @Test
-    void encryption_that_begins_and_ends_with_another_key_in_each_life() throws Exception {
+    void recovers_from_a_crash_while_encryption_is_enabled_rotated_and_disabled() throws Exception {
         Keys keys = new Keys("2026", "2025");
         enumerate(300, new Life(new RecordedDisk(Map.of()), Spares.AT_ONCE, 0, Said.NOTHING, keys), (life, slots) -> {
             life.begin();
             life.appendAndSync(slots, 2, 1700);
             life.snapshot(1);
-            life.appendAndSync(slots, 1, 1700); // and no mark
+            life.appendAndSync(slots, 1, 1700); // no mark follows
             life.isKilled();
             keys.current = "2026";
             life.begin();
@@ -309,7 +315,7 @@ class CrashEnumerationTest {
     }
 
     @Test
-    void a_force_or_a_sync_of_the_directory_that_is_left_out_is_found() {
+    void the_enumeration_detects_an_omitted_file_fsync_or_directory_fsync() {
         for (Class<? extends Operation> without : List.of(Force.class, SyncDirectory.class)) {
             RecordedDisk disk = new RecordedDisk(Map.of());
             disk.leaveOut(without);
@@ -330,14 +336,14 @@ class CrashEnumerationTest {
         void run(Life life, Slots slots) throws StorageException;
     }
 
-    /** When segments are made in advance: as soon as it is asked for, before the next record is appended, or not at all. */
+    /** When segments are preallocated: immediately on request, before the next record is appended, or never. */
     private enum Spares {
         AT_ONCE,
         LATER,
         NEVER
     }
 
-    /** Hands out slots. */
+    /** Creates records with consecutive slots. */
     private static final class Slots {
         private long last;
 
@@ -356,16 +362,16 @@ class CrashEnumerationTest {
     }
 
     /**
-     * What a crash must leave.
+     * The state that must be found after a crash.
      *
-     * @param appended everything that may be found
-     * @param acknowledged how many of them must be
-     * @param position a journal position that was said
-     * @param storageId the storage, 0 if it was not said
-     * @param bootCount the last one that was said
-     * @param trimmed how far the journal was trimmed at most, and at least
-     * @param snapshot which snapshot there is
-     * @param capacity how many bytes fit on the disk
+     * @param appended all records that may be found
+     * @param acknowledged the number of those records that must be found
+     * @param position the last journal position that the storage reported
+     * @param storageId the storage id, or 0 if the storage has not reported it yet
+     * @param bootCount the last boot count that the storage reported
+     * @param trimmed the lower and upper bounds of the trim point
+     * @param snapshot the snapshots that may be found
+     * @param capacity the capacity of the disk, in bytes
      */
     private record Said(
             List<Stored> appended,
@@ -429,14 +435,15 @@ class CrashEnumerationTest {
     }
 
     /**
-     * How far all groups were trimmed.
+     * How far all groups have been trimmed.
      *
-     * @param upToAtLeast the slot that was acknowledged
-     * @param upToAtMost the slot that was asked for
-     * @param restatedFrom so many records were appended when it was begun to say again what touches no slot
-     * @param groups up to this one, groups may have been trimmed once more
-     * @param restatedNow so many records were appended when it was begun to say that again for them
-     * @param swept so many records were appended before a sweep, whose slots concern group 3 only; 0 without one
+     * @param upToAtLeast the slot of the last acknowledged trim
+     * @param upToAtMost the slot of the last requested trim
+     * @param restatedFrom the number of records that preceded the rewrite of the records without a slot
+     * @param groups the highest group that may have been trimmed once more
+     * @param restatedNow the same as {@code restatedFrom}, for the trim of those groups
+     * @param swept the number of records that preceded a compaction, whose slots apply to group 3 only; 0 if there was
+     *     none
      */
     private record Trimmed(
             long upToAtLeast, long upToAtMost, int restatedFrom, int groups, int restatedNow, int swept) {
@@ -446,10 +453,10 @@ class CrashEnumerationTest {
     }
 
     /**
-     * Which snapshot of group 1 there is.
+     * The snapshots of group 1 that may be found.
      *
-     * @param committed the slot of the last one, 0 if there is none
-     * @param begun the slot of one that may be there instead
+     * @param committed the slot of the last committed snapshot, or 0 if there is none
+     * @param begun the slot of a snapshot in progress, which may be found instead
      */
     private record Snapshotted(long committed, long begun) {
         static byte[] content(long slot) {
@@ -457,23 +464,23 @@ class CrashEnumerationTest {
         }
     }
 
-    /** Uses a recorded disk, and notes what the storage says. */
+    /** Runs a storage on a recorded disk, and records the guarantees that the storage gives. */
     private static final class Life {
         final RecordedDisk disk;
-        final NavigableMap<Integer, Said> said = new TreeMap<>(); // the last of it, by the number of operations before
+        final NavigableMap<Integer, Said> said = new TreeMap<>(); // keyed by the number of preceding disk operations
         private final Spares spares;
         private final @Nullable Keys keys;
         private final ArrayDeque<Runnable> background = new ArrayDeque<>();
         private final SplittableRandom ids;
         private FileStorage storage;
         private Said last;
-        private int gone; // records that the last start did not find, being trimmed
+        private int gone; // trimmed records that the last start did not find
 
         Life(RecordedDisk disk, Spares spares, int depth, Said before, @Nullable Keys keys) {
             this.disk = disk;
             this.keys = keys;
             this.spares = spares;
-            this.ids = new SplittableRandom(depth); // none is drawn twice
+            this.ids = new SplittableRandom(depth); // so that no id repeats
             this.last = before;
             this.storage = fresh();
             disk.limit(before.capacity());
@@ -491,7 +498,7 @@ class CrashEnumerationTest {
             said.put(disk.operations().size(), next);
         }
 
-        /** Starts, and checks what is found. */
+        /** Starts the storage and checks the recovered state. */
         void begin() throws StorageException {
             storage = fresh();
             Identity identity = storage.open(NODE, FOUNDING);
@@ -518,7 +525,7 @@ class CrashEnumerationTest {
             lookAtSnapshot();
         }
 
-        /** A sweep has happened for all groups or for none, and not before its copies were durable. */
+        /** Checks that a compaction applied to all groups or to none, and only after its copies were durable. */
         private void lookAtSweep(List<Stored> found) {
             assertThat(storage.trimmedUpTo(2)).isZero();
             if (storage.trimmedUpTo(3) == 0) {
@@ -530,7 +537,7 @@ class CrashEnumerationTest {
             }
         }
 
-        /** {@return what group 2 has among the first records, of another kind so that it can be told from them} */
+        /** {@return copies of group 2's records among the first records, with another kind to distinguish them} */
         private List<Stored> copies(int records) {
             return last.appended().stream()
                     .limit(records)
@@ -539,7 +546,7 @@ class CrashEnumerationTest {
                     .toList();
         }
 
-        /** Group 1 leaves with its snapshot, group 2 is copied, and group 3 is trimmed. */
+        /** Removes group 1 and its snapshot, copies group 2, and trims group 3. */
         void sweep(long upTo) throws StorageException {
             int from = last.appended().size();
             long position = storage.durablePosition();
@@ -568,20 +575,20 @@ class CrashEnumerationTest {
             }
         }
 
-        /** Takes one that stands for what is up to a slot. */
+        /** Takes a snapshot that covers the log up to a slot. */
         void snapshot(long slot) throws StorageException {
             say(last.with(new Snapshotted(last.snapshot().committed(), slot)));
             Snapshots.commit(storage, 1, slot, Snapshotted.content(slot));
             say(last.with(new Snapshotted(slot, slot)));
         }
 
-        /** Others take what is left of the disk. */
+        /** Simulates other programs that use up the free space. */
         void fill() {
             say(last.with(disk.used()));
             disk.limit(last.capacity());
         }
 
-        /** And give it back. */
+        /** Releases the space that {@link #fill} used up. */
         void free() {
             say(last.with(Long.MAX_VALUE));
             disk.limit(last.capacity());
@@ -602,13 +609,13 @@ class CrashEnumerationTest {
                     background.remove().run();
                 }
                 List<Stored> more = new ArrayList<>(last.appended());
-                more.add(record); // first: an append that needs room syncs what was appended before
+                more.add(record); // first, because an append that needs space syncs the earlier records
                 say(last.with(more, last.acknowledged(), last.position()));
                 record.appendTo(storage);
             }
         }
 
-        /** Says of each group what touches no slot; another text each time. */
+        /** Appends a record without a slot for each group, with a different text each time. */
         void restate() throws StorageException {
             for (int group = 1; group <= GROUPS; group++) {
                 int number = last.appended().size();
@@ -640,7 +647,7 @@ class CrashEnumerationTest {
             acknowledged(last.appended());
         }
 
-        /** {@return whether the last segment is a file that was another one before} */
+        /** {@return whether the last segment is a reused file} */
         boolean usedBefore() {
             SegmentHeader last = null;
             for (String name : disk.list()) {
@@ -682,7 +689,7 @@ class CrashEnumerationTest {
         enumeration.crashes(life, FIRST, 0, "");
         System.out.println(enumeration);
         assertThat(enumeration.different).as("crash states").isGreaterThan(statesMin);
-        assertThat(enumeration.nested).as("crashes while starting").isGreaterThan(statesMin / 10);
+        assertThat(enumeration.nested).as("crashes during startup").isGreaterThan(statesMin / 10);
     }
 
     private static final class Enumeration {
@@ -696,7 +703,7 @@ class CrashEnumerationTest {
             this.keys = keys;
         }
 
-        /** Crashes after each operation of a life, in every way. */
+        /** Crashes after each operation of a run, in every possible way. */
         void crashes(Life life, CrashStates.Effort effort, int depth, String where) {
             CrashStates states = new CrashStates(life.disk.firstNames());
             Set<Long> seen = new HashSet<>();
@@ -734,14 +741,14 @@ class CrashEnumerationTest {
             return (high.getValue() << 32 | low.getValue()) ^ (long) before << 16;
         }
 
-        /** What must hold after any crash: see {@link Life#begin}; and the journal goes on. */
+        /** Checks the state after a crash (see {@link Life#begin}), and that the journal accepts further appends. */
         private void recovers(SortedMap<String, byte[]> files, Said said, int depth, String what) {
             RecordedDisk disk = new RecordedDisk(files);
-            // What was deleted and is there again needs room, too.
+            // A deleted file that reappears after the crash also needs space.
             Said now = said.with(Math.max(said.capacity(), disk.used()));
             Life life = new Life(disk, Spares.AT_ONCE, depth + 1, now, keys);
             try {
-                life.begin(); // where there is no room, too
+                life.begin(); // must also succeed on a full disk
                 life.appendAndSync(new Slots(1_000L * (depth + 1)), 1, 20);
                 life.end();
                 life.free();

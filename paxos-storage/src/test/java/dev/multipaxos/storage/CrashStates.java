@@ -20,45 +20,46 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 
 /**
- * What a crash may leave of the operations so far. What a force or a sync of the directory covers is there. Of the rest there is
- * any part, each independently of the others:
+ * Enumerates the disk states that a crash may leave after the operations so far. Operations that a file fsync or a
+ * directory fsync covers always survive. Of the other operations, each part survives or not, independently:
  *
  * <ul>
- *   <li>a change of names is there or not, whatever came before it: no file system is trusted to keep their order. A rename is
- *       one step;
- *   <li>of a write each sector is there or not, and it may be there though a later write of the same sector is not. One that is the
- *       same before and after is not counted;
- *   <li>a file that grew has its new size or not: without it what was written behind the old end is lost, and with it what was
- *       not written is zero;
- *   <li>a file that was cut, which is the last thing done to it, is cut or not.
+ * <li>A change of file names survives or not, regardless of earlier changes, because no file system is trusted to keep
+ *     their order. A rename is atomic.
+ * <li>Each sector of a write survives or not, and may survive although a later write to the same sector does not.
+ *     Sectors that the write does not change are not counted.
+ * <li>A file that grew has its new size or its old size. With the old size, data after the old end is lost. With the
+ *     new size, unwritten bytes are zero.
+ * <li>A truncation, which is always the last operation on a file, survives or not.
  * </ul>
  *
- * <p>Up to so many parts are combined in every way. Of more: none, all, each missing, each alone, all up to each, and some at
- * random.
+ * <p>Up to a limit, all subsets of the parts are tried. Above the limit, the subsets are: none, all, all but one, each
+ * single part, each prefix, and some random subsets.
  */
 final class CrashStates {
     /**
-     * How many subsets are tried.
+     * Limits the number of subsets that are tried.
      *
-     * @param partsMax of as many parts all; of 12 there are 4,096
-     * @param atRandom of more parts so many, besides the extremes
+     * @param partsMax the maximum number of parts for which all subsets are tried; 12 parts have 4,096 subsets
+     * @param atRandom the number of random subsets that are tried above that limit, in addition to the systematic
+     *     subsets
      */
     record Effort(int partsMax, int atRandom) {}
 
-    /** What a disk writes in one piece; a whole write is tried, too. */
+    /** The sizes that a disk may write atomically. The first entry stands for an entire write. */
     private static final int[] GRAINS = {Integer.MAX_VALUE, 4096, 512};
 
     private final Map<String, Content> names;
     private final Map<Content, byte[]> durable = new HashMap<>();
     private final List<Operation> unsynced = new ArrayList<>();
 
-    /** Begins with a disk on which everything is durable. */
+    /** Starts with a disk on which all files are durable. */
     CrashStates(Map<String, Content> names) {
         this.names = new TreeMap<>(names);
         names.values().forEach(content -> durable.put(content, content.first));
     }
 
-    /** The next operation has happened. */
+    /** Records the next operation. */
     void add(Operation operation) {
         if (operation instanceof Force force) {
             settle(part -> (part instanceof Write write && write.content() == force.content())
@@ -83,7 +84,7 @@ final class CrashStates {
         names.putAll(left.names);
     }
 
-    /** One crash. */
+    /** The disk state after one crash. */
     private final class Left {
         final Map<String, Content> names = new TreeMap<>(CrashStates.this.names);
         final Map<Content, byte[]> bytes = new HashMap<>();
@@ -164,7 +165,7 @@ final class CrashStates {
                                 && another.end() > from);
     }
 
-    /** {@return how many of the states that were visited} */
+    /** {@return the number of states that were visited} */
     int forEach(Effort effort, SplittableRandom random, Consumer<SortedMap<String, byte[]>> visitor) {
         int visited = 0;
         int partsBefore = -1;
@@ -172,7 +173,7 @@ final class CrashStates {
             List<Consumer<Left>> parts = new ArrayList<>();
             unsynced.forEach(operation -> parts.addAll(parts(operation, grain)));
             if (parts.size() == partsBefore) {
-                continue; // nothing to split
+                continue; // the smaller size splits no write
             }
             partsBefore = parts.size();
             for (BitSet subset : subsets(parts.size(), effort, random)) {

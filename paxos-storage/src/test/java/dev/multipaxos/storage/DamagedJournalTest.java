@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What a start makes of segments that do not fit together, and how much it knows of what is lost. */
+/** Tests how a start handles inconsistent segments, and how precisely it reports lost records. */
 class DamagedJournalTest extends SmallSegments {
     private Fixture.Patient patiently() throws StorageException {
         storage.close();
@@ -38,7 +38,7 @@ class DamagedJournalTest extends SmallSegments {
     }
 
     @Test
-    void the_segment_of_another_storage_is_not_taken_for_an_empty_journal() throws Exception {
+    void a_segment_of_another_storage_is_not_mistaken_for_an_empty_journal() throws Exception {
         write(1, 1);
         MemoryDisk other = new MemoryDisk();
         other.ids = new SplittableRandom(2);
@@ -50,7 +50,7 @@ class DamagedJournalTest extends SmallSegments {
 
     @ParameterizedTest
     @ValueSource(ints = {0, 1})
-    void a_segment_that_was_cut_is_no_unfinished_write_and_no_damage_that_can_be_passed(int number) throws Exception {
+    void a_truncated_segment_is_fatal_corruption_and_not_a_torn_write(int number) throws Exception {
         write(1, 4);
         String segment = Places.segment(disk, number);
         Places.cut(disk, segment, SegmentHeader.BYTES + 5_000);
@@ -58,7 +58,7 @@ class DamagedJournalTest extends SmallSegments {
     }
 
     @Test
-    void a_segment_must_name_the_one_before_it() throws Exception {
+    void a_segment_that_does_not_name_its_predecessor_fails_the_start() throws Exception {
         write(1, 3);
         String second = Places.segment(disk, 1);
         Places.mislead(disk, second, 1234, Places.header(disk, second).previousCrc());
@@ -66,7 +66,7 @@ class DamagedJournalTest extends SmallSegments {
     }
 
     @Test
-    void two_lost_headers_at_the_end_of_a_segment_are_a_lost_state() throws Exception {
+    void two_corrupt_batch_headers_at_the_end_of_a_segment_fail_the_start() throws Exception {
         write(1, 5);
         damageHeader(0, 1);
         damageHeader(0, 2);
@@ -74,7 +74,7 @@ class DamagedJournalTest extends SmallSegments {
     }
 
     @Test
-    void two_lost_headers_on_both_sides_of_a_change_of_segments_are_a_lost_state() throws Exception {
+    void two_corrupt_batch_headers_around_a_segment_boundary_fail_the_start() throws Exception {
         write(1, 5);
         damageHeader(0, 2);
         damageHeader(1, 0);
@@ -82,7 +82,7 @@ class DamagedJournalTest extends SmallSegments {
     }
 
     @Test
-    void an_old_manifest_is_found_out_behind_damage_that_hides_the_later_life() throws Exception {
+    void a_stale_manifest_is_detected_even_if_corruption_hides_the_later_run() throws Exception {
         write(1, 1);
         storage.idle();
         byte[] old = disk.bytes(Manifest.FILE).clone();
@@ -94,14 +94,14 @@ class DamagedJournalTest extends SmallSegments {
     }
 
     @Test
-    void the_loss_of_the_empty_batch_with_which_a_life_begins_costs_nothing() throws Exception {
+    void losing_the_empty_first_batch_of_a_run_loses_no_records() throws Exception {
         write(1, 1);
         damageHeader(0, 0);
         assertThat(restart()).containsExactly(Stored.of(1, 1, 3_000));
     }
 
     @Test
-    void a_batch_that_fills_its_segment_to_the_last_byte_tells_of_the_one_before() throws Exception {
+    void a_batch_that_exactly_fills_its_segment_still_describes_the_previous_batch() throws Exception {
         write(1, 1);
         long room = (long) Fixture.SEGMENT_BYTES - Places.batch(disk, Places.segment(disk, 0), 2);
         Stored last = Stored.of(1, 2, (int) (room - RecordLayout.headerLength(2) - RecordLayout.length(0)));
@@ -115,7 +115,7 @@ class DamagedJournalTest extends SmallSegments {
     }
 
     @Test
-    void of_a_lost_batch_of_many_groups_each_is_told_once_with_all_its_slots_and_its_last_promise() throws Exception {
+    void a_lost_batch_reports_each_group_once_with_all_its_slots_and_its_last_promise() throws Exception {
         int[] groups = new SplittableRandom(1).ints(33, 1, Integer.MAX_VALUE).toArray();
         for (int round = 1; round <= 2; round++) {
             for (int i = 0; i < groups.length; i++) {

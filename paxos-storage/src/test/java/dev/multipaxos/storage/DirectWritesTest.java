@@ -18,7 +18,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A file that is written past the page cache holds what any other would, and readers see that. */
+/** Checks that a file written with direct I/O has the same content as any other file, and that readers see it. */
 class DirectWritesTest {
     private static final int PAGE = 4096;
 
@@ -33,7 +33,7 @@ class DirectWritesTest {
         disk = new FileSystemDisk(temp);
     }
 
-    /** {@return what a new file holds} */
+    /** {@return the random content of a newly created file} */
     private byte[] create(String name, int bytes) throws IOException {
         byte[] content = new byte[bytes];
         random.nextBytes(content);
@@ -48,7 +48,7 @@ class DirectWritesTest {
         return disk.forJournal(name, disk.open(name, true));
     }
 
-    /** Writes new bytes from two buffers, and notes them in what the file is to hold. */
+    /** Writes random bytes from two buffers, and copies them into the expected content. */
     private void write(DiskFile file, byte[] expected, int at, int length) throws IOException {
         byte[] bytes = new byte[length];
         random.nextBytes(bytes);
@@ -59,7 +59,7 @@ class DirectWritesTest {
         assertThat(sources).noneMatch(ByteBuffer::hasRemaining);
     }
 
-    /** Reads all of it through the page cache, which so holds what the next write outdates. */
+    /** Reads the entire file through the page cache, so that the next write makes cached pages stale. */
     private void assertHolds(String name, byte[] expected) throws IOException {
         assertThat(Files.readAllBytes(temp.resolve(name))).isEqualTo(expected);
     }
@@ -85,7 +85,7 @@ class DirectWritesTest {
     }
 
     @Test
-    void megabytes_are_written_in_parts_and_the_next_file_has_nothing_of_them() throws IOException {
+    void a_large_write_is_split_and_does_not_leak_into_the_next_file() throws IOException {
         byte[] first = create("first", 9 << 20);
         try (DiskFile file = open("first")) {
             write(file, first, 100, first.length - 200);
@@ -99,7 +99,7 @@ class DirectWritesTest {
     }
 
     @Test
-    void a_file_that_ends_within_a_page_is_left_to_the_page_cache() throws IOException {
+    void a_file_whose_size_is_not_page_aligned_uses_the_page_cache() throws IOException {
         create("file", PAGE + 100);
         try (DiskFile plain = disk.open("file", true)) {
             assertThat(disk.forJournal("file", plain)).isSameAs(plain);
@@ -108,13 +108,13 @@ class DirectWritesTest {
     }
 
     @Test
-    void on_ext4_and_xfs_another_file_takes_its_place_and_is_forced_too() throws IOException {
+    void on_ext4_and_xfs_a_direct_file_replaces_the_buffered_one_and_is_still_fsynced() throws IOException {
         assumeTrue(Set.of("ext4", "xfs").contains(Files.getFileStore(temp).type()));
         create("file", PAGE);
         DiskFile plain = disk.open("file", true);
         try (DiskFile direct = disk.forJournal("file", plain)) {
             assertThatThrownBy(plain::size).isInstanceOf(ClosedChannelException.class);
-            Thread.currentThread().interrupt(); // nobody can see a force, but one that is interrupted throws
+            Thread.currentThread().interrupt(); // an fsync is observable only by throwing when interrupted
             assertThatThrownBy(() -> direct.force(false)).isInstanceOf(ClosedByInterruptException.class);
         } finally {
             Thread.interrupted();

@@ -17,7 +17,7 @@ import java.util.Queue;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A disk that fills, and is freed. */
+/** Tests a disk that fills up and is freed again. */
 class DiskSpaceTest {
 
     private static final int RECORD_BYTES = 1_000;
@@ -35,7 +35,7 @@ class DiskSpaceTest {
         synced.add(record);
     }
 
-    /** Lets so many more bytes fit. */
+    /** Sets the free space of the disk. */
     private void leave(long bytes) {
         disk.capacity = disk.used() + bytes;
     }
@@ -47,7 +47,7 @@ class DiskSpaceTest {
     }
 
     @Test
-    void a_disk_that_fills_is_low_then_full_and_is_well_again_half_way_back() throws StorageException {
+    void a_filling_disk_becomes_low_then_full_and_leaves_full_halfway_between_the_watermarks() throws StorageException {
         leave(1_000_000);
         try (FileStorage storage = Fixture.on(disk).withSpaceWatermarks(400_000, 200_000)) {
             start(storage);
@@ -75,7 +75,7 @@ class DiskSpaceTest {
     }
 
     @Test
-    void the_room_is_looked_at_while_a_segment_is_filled() throws StorageException {
+    void free_space_is_checked_while_a_segment_is_being_filled() throws StorageException {
         try (FileStorage storage = Fixture.on(disk)) {
             start(storage);
             leave(3 * SEGMENT_BYTES);
@@ -87,7 +87,7 @@ class DiskSpaceTest {
     }
 
     @Test
-    void a_start_on_a_full_disk_says_so() throws StorageException {
+    void a_storage_that_starts_on_a_full_disk_reports_full() throws StorageException {
         try (FileStorage storage = Fixture.on(disk)) {
             start(storage);
             write(storage);
@@ -100,7 +100,7 @@ class DiskSpaceTest {
     }
 
     @Test
-    void a_disk_without_any_room_can_be_trimmed() throws StorageException {
+    void a_journal_can_be_trimmed_with_no_free_space() throws StorageException {
         try (FileStorage storage = Fixture.on(disk)) {
             start(storage);
             while (synced.size() < 3 * SEGMENT_BYTES / RECORD_BYTES) {
@@ -115,7 +115,7 @@ class DiskSpaceTest {
     }
 
     @Test
-    void a_next_segment_that_cannot_be_made_means_full_while_there_is_room_in_the_one_in_use() throws StorageException {
+    void a_failed_preallocation_reports_full_while_the_current_segment_still_has_space() throws StorageException {
         try (FileStorage storage = Fixture.on(disk).withSpaceWatermarks(2, 1)) {
             start(storage);
             leave(SEGMENT_BYTES - 1);
@@ -140,9 +140,9 @@ class DiskSpaceTest {
         assertThat(Fixture.contents(disk)).isEqualTo(synced);
     }
 
-    /** It is taken over while another one is being made. */
+    /** The trimmed segment becomes a spare while another segment is being preallocated. */
     @Test
-    void a_next_segment_that_cannot_be_made_is_no_want_where_a_trimmed_one_is_there() throws StorageException {
+    void a_failed_preallocation_does_not_report_full_if_a_trimmed_segment_can_be_reused() throws StorageException {
         Queue<Runnable> background = new ArrayDeque<>();
         try (FileStorage storage = FileStorage.on(disk, background::add, disk.ids::nextLong)
                 .withSegmentBytes(SEGMENT_BYTES)
@@ -169,11 +169,11 @@ class DiskSpaceTest {
     }
 
     @Test
-    void what_a_quota_has_refused_is_tried_again_now_and_then() throws StorageException {
+    void a_preallocation_that_a_quota_rejected_is_retried_periodically() throws StorageException {
         try (FileStorage storage = Fixture.on(disk).withSpaceWatermarks(2, 1)) {
             start(storage);
             while (!storage.space().isFull()) {
-                disk.writesFailFrom = disk.writes + 1; // what comes behind the batch: the next segment
+                disk.writesFailFrom = disk.writes + 1; // the write after the batch creates the next segment
                 disk.writesFailTo = disk.writes + 2;
                 write(storage);
             }
@@ -188,7 +188,7 @@ class DiskSpaceTest {
         }
     }
 
-    /** With a spare ready and nothing else left there is room for the rest of two segments, and then for the reserve. */
+    /** Starts a storage that, without free space, can still fill the rest of its segment, a spare and the reserve. */
     private FileStorage withSpareAndReserve() throws StorageException {
         FileStorage storage = Fixture.on(disk).withSpaceWatermarks(2, 1);
         start(storage);
@@ -199,7 +199,7 @@ class DiskSpaceTest {
     }
 
     @Test
-    void a_journal_on_a_disk_without_any_room_goes_on_in_the_spare_and_then_in_the_reserve() throws StorageException {
+    void with_no_free_space_the_journal_continues_in_the_spare_and_then_in_the_reserve() throws StorageException {
         try (FileStorage storage = withSpareAndReserve()) {
             leave(0);
             while (disk.list().contains(Reserve.FILE)) {
@@ -213,7 +213,7 @@ class DiskSpaceTest {
     }
 
     @Test
-    void the_reserve_is_made_again_when_there_is_room() throws StorageException {
+    void the_reserve_is_recreated_when_space_is_freed() throws StorageException {
         try (FileStorage storage = withSpareAndReserve()) {
             leave(0);
             while (disk.list().contains(Reserve.FILE)) {
@@ -227,7 +227,7 @@ class DiskSpaceTest {
     }
 
     @Test
-    void a_node_starts_again_on_a_disk_without_any_room() throws StorageException {
+    void a_storage_restarts_with_no_free_space() throws StorageException {
         withSpareAndReserve().close();
         leave(0);
         for (int i = 0; i < 3; i++) {
@@ -239,7 +239,7 @@ class DiskSpaceTest {
     }
 
     @Test
-    void when_all_of_it_is_used_up_the_storage_fails_and_what_was_synced_is_there() throws StorageException {
+    void when_the_reserve_is_exhausted_the_storage_fails_and_keeps_all_synced_records() throws StorageException {
         try (FileStorage storage = withSpareAndReserve()) {
             leave(0);
             assertThatThrownBy(() -> {
@@ -257,7 +257,7 @@ class DiskSpaceTest {
     }
 
     @Test
-    void a_reserve_of_another_size_is_made_anew() throws StorageException {
+    void a_reserve_of_the_wrong_size_is_recreated() throws StorageException {
         withSpareAndReserve().close();
         int size = disk.bytes(Reserve.FILE).length;
         disk.put(Reserve.FILE, new byte[10]);
@@ -268,7 +268,7 @@ class DiskSpaceTest {
     }
 
     @Test
-    void a_reserve_that_was_not_finished_goes_at_the_next_start() throws StorageException {
+    void an_unfinished_reserve_is_deleted_at_the_next_start() throws StorageException {
         withSpareAndReserve().close();
         disk.put(Reserve.FILE + CopiedFile.TEMPORARY, new byte[10]);
         assertThat(Fixture.contents(disk)).isEqualTo(synced);
@@ -276,14 +276,14 @@ class DiskSpaceTest {
     }
 
     @Test
-    void watermarks_are_checked() {
+    void invalid_watermarks_are_rejected() {
         FileStorage storage = Fixture.on(disk);
         assertThatThrownBy(() -> storage.withSpaceWatermarks(5, 5)).hasMessageContaining("must be above it");
         assertThatThrownBy(() -> storage.withSpaceWatermarks(5, 0)).hasMessageContaining("must be positive");
     }
 
     @Test
-    void a_file_system_says_how_much_room_there_is(@TempDir Path directory) throws StorageException {
+    void free_space_is_read_from_a_real_file_system(@TempDir Path directory) throws StorageException {
         try (FileStorage storage = FileStorage.at(directory.resolve("new")).withSegmentBytes(SEGMENT_BYTES)) {
             start(storage);
             storage.idle();

@@ -9,16 +9,15 @@ import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Measures what encryption adds to a record; {@code docs/guide/encryption.md} has the figures. */
+/** Measures the time that encryption adds per record. {@code docs/guide/encryption.md} has the figures. */
 @EnabledIfSystemProperty(named = "encryption.cost", matches = "true")
 class EncryptionCostTest {
     private static final int ROUNDS = 3_000;
-    private static final int ROUND_BYTES =
-            1024 * 1024; // short, so that in some of them nobody else has used the processor
+    private static final int ROUND_BYTES = 1024 * 1024; // short, so that some rounds are not preempted
 
     @ParameterizedTest
     @ValueSource(ints = {128, 1024, 64 * 1024})
-    void what_a_record_costs(int bytes) throws StorageException {
+    void measures_the_time_to_encrypt_a_record(int bytes) throws StorageException {
         Keyring keys = new Keyring(new Keys("2026"), "", Runnable::run);
         keys.choose();
         Encryption how = Objects.requireNonNull(keys.begin());

@@ -28,9 +28,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/**
- * What is written with keys cannot be read without them; which keys are needed, and what is said if one is not there.
- */
+/** Checks that encrypted data is unreadable without its key, which keys are needed, and the errors for missing keys. */
 class EncryptionTest {
     private static final String SECRET = "a secret of the application";
 
@@ -42,7 +40,7 @@ class EncryptionTest {
         return Fixture.with(keys, Fixture.on(disk));
     }
 
-    /** Starts, checks what is there, and writes a few segments. */
+    /** Starts a storage, checks the recovered records, and appends more records. */
     private void live(@Nullable Keys with, int records) throws StorageException {
         try (FileStorage storage = on(disk, with)) {
             assertThat(Fixture.start(storage)).isEqualTo(written);
@@ -78,7 +76,7 @@ class EncryptionTest {
         }
     }
 
-    /** {@return the ids of the keys that the files of a kind need} */
+    /** {@return the ids of the keys that the files need} */
     private List<String> needed() throws IOException {
         List<String> needed = new ArrayList<>();
         FileStorage.inspect(disk, new Told() {
@@ -91,10 +89,10 @@ class EncryptionTest {
     }
 
     @Test
-    void nothing_that_was_appended_or_is_in_a_snapshot_can_be_read_on_the_disk() throws Exception {
+    void records_and_snapshots_leave_no_plaintext_on_the_disk() throws Exception {
         live(keys, 12);
         byte[] state = SECRET.repeat(10_000).getBytes(StandardCharsets.UTF_8);
-        for (int life = 0; life < 3; life++) { // the end of the journal is copied in each
+        for (int life = 0; life < 3; life++) { // each start copies the tail of the journal
             live(keys, 2);
             try (FileStorage storage = on(disk, keys)) {
                 storage.open(NODE, FOUNDING);
@@ -113,7 +111,7 @@ class EncryptionTest {
     }
 
     @Test
-    void a_reader_of_old_slots_gets_what_was_appended() throws Exception {
+    void reading_old_slots_returns_the_decrypted_records() throws Exception {
         live(keys, 9);
         try (FileStorage storage = on(disk, keys)) {
             Fixture.start(storage);
@@ -128,11 +126,13 @@ class EncryptionTest {
     }
 
     @Test
-    void a_directory_that_was_written_without_keys_goes_on_with_them_and_the_other_way_round() throws Exception {
+    void encryption_can_be_enabled_and_disabled_on_an_existing_directory() throws Exception {
         live(null, 7);
         int plain = readable().size();
         live(keys, 7);
-        assertThat(readable()).as("the last record was moved, as it was").hasSize(plain);
+        assertThat(readable())
+                .as("the last plaintext record was copied unchanged")
+                .hasSize(plain);
         assertThat(needed()).containsExactly("2025");
 
         keys.current = null;
@@ -150,7 +150,7 @@ class EncryptionTest {
     }
 
     @Test
-    void a_new_key_holds_from_the_next_segment_on_and_the_old_one_is_needed_until_its_files_are_gone()
+    void a_new_key_applies_from_the_next_segment_and_the_old_key_is_needed_until_its_files_are_deleted()
             throws Exception {
         try (FileStorage storage = on(disk, keys)) {
             Fixture.start(storage);
@@ -186,7 +186,7 @@ class EncryptionTest {
     }
 
     @Test
-    void a_key_that_is_missing_or_another_one_is_named_and_nothing_is_changed() throws Exception {
+    void a_missing_or_wrong_key_is_named_in_the_error_and_no_file_is_changed() throws Exception {
         live(keys, 5);
         isRefused(
                 null,
@@ -202,7 +202,7 @@ class EncryptionTest {
     }
 
     @Test
-    void a_snapshot_whose_key_is_missing_is_no_damaged_one() throws Exception {
+    void a_snapshot_whose_key_is_missing_is_not_treated_as_corrupt() throws Exception {
         live(null, 1);
         keys.current = null;
         try (FileStorage storage = on(disk, keys)) {
@@ -216,7 +216,7 @@ class EncryptionTest {
     }
 
     @Test
-    void keys_that_cannot_be_used_are_named_before_anything_is_written() throws Exception {
+    void unusable_keys_are_reported_before_any_file_is_written() throws Exception {
         Keys none = new Keys();
         none.current = "2026";
         assertUnusable(none, "key '2026' is to be used for new files, but is not there");
@@ -234,7 +234,7 @@ class EncryptionTest {
     }
 
     @Test
-    void a_storage_goes_on_with_its_key_while_the_next_one_cannot_be_had() throws Exception {
+    void a_storage_keeps_its_current_key_while_the_key_source_fails() throws Exception {
         try (FileStorage storage = on(disk, keys)) {
             Fixture.start(storage);
             append(storage);
@@ -250,7 +250,7 @@ class EncryptionTest {
     }
 
     @Test
-    void a_key_that_is_changed_under_its_id_is_not_taken() throws Exception {
+    void a_different_key_under_the_same_id_is_not_used() throws Exception {
         SecretKey before = Objects.requireNonNull(keys.key("2025"));
         try (FileStorage storage = on(disk, keys)) {
             Fixture.start(storage);
@@ -265,10 +265,10 @@ class EncryptionTest {
         live(keys, 1);
     }
 
-    /** A header with keys is larger than what a disk writes in one piece. */
+    /** The header of an encrypted segment is too large for a disk to write atomically. */
     @Test
     @Tag("long")
-    void power_may_fail_while_a_file_that_is_used_again_gets_its_header() throws Exception {
+    void recovers_from_a_power_loss_while_a_reused_file_gets_its_header() throws Exception {
         int operations = useAgain(new MemoryDisk());
         SplittableRandom random = new SplittableRandom(1);
         for (int back = 1; back <= 24; back++) {
@@ -286,7 +286,7 @@ class EncryptionTest {
         }
     }
 
-    /** {@return how many operations that takes; or, if the power fails, how many records were begun} */
+    /** {@return the number of disk operations or, if the power fails, the number of records that were started} */
     private int useAgain(MemoryDisk used) throws StorageException {
         FileStorage storage = on(used, keys);
         int slot = 0;
@@ -298,7 +298,7 @@ class EncryptionTest {
             }
             storage.trim(1, 7, storage.durablePosition(), 0);
             int segments = used.journals().size() - used.spares().size();
-            while (used.journals().size() - used.spares().size() < segments + 2) { // the first one was never used
+            while (used.journals().size() - used.spares().size() < segments + 2) { // the first spare is a new file
                 Stored.of(1, ++slot, 3_000).appendTo(storage);
                 storage.sync();
             }
@@ -310,7 +310,7 @@ class EncryptionTest {
     }
 
     @Test
-    void a_file_that_held_what_can_be_read_is_not_used_again_for_what_cannot() throws Exception {
+    void a_file_that_held_plaintext_is_not_reused_for_encrypted_records() throws Exception {
         keys.current = null;
         try (FileStorage storage = on(disk, keys)) {
             Fixture.start(storage);
@@ -330,12 +330,12 @@ class EncryptionTest {
     }
 
     @Test
-    void without_the_key_everything_can_be_checked_and_what_is_damaged_is_named() throws Exception {
+    void inspection_detects_corruption_without_the_key() throws Exception {
         live(keys, 9);
         try (FileStorage storage = on(disk, keys)) {
             Fixture.start(storage);
             Snapshots.commit(storage, 1, 5, new byte[100_000]);
-            storage.idle(); // so that a mark covers all
+            storage.idle(); // so that a mark covers all records
         }
         Told told = new Told();
         assertThat(FileStorage.inspect(disk, told)).isTrue();
@@ -362,7 +362,7 @@ class EncryptionTest {
         assertThat(places).hasSize(10);
     }
 
-    /** Notes what an inspection tells. */
+    /** Records the results of an inspection. */
     private static class Told implements dev.multipaxos.storage.inspect.DirectoryVisitor {
         final List<String> damage = new ArrayList<>();
         final List<Bytes> records = new ArrayList<>();
@@ -387,13 +387,13 @@ class EncryptionTest {
         }
     }
 
-    /** Whoever can write to the disk can make the checksum right, but not the record. */
+    /** An attacker with write access to the disk can fix the checksum, but cannot forge the record. */
     @ParameterizedTest
     @ValueSource(
             ints = {RecordLayout.SLOT_TO, RecordLayout.BODY_LENGTH, RecordLayout.BODY_LENGTH + 3, RecordLayout.BODY})
-    void a_record_that_was_changed_without_the_key_counts_as_damaged(int place) throws Exception {
+    void a_record_that_was_modified_without_the_key_is_reported_as_corrupt(int place) throws Exception {
         live(keys, 2);
-        try (FileStorage storage = on(disk, keys)) { // so that a mark covers it
+        try (FileStorage storage = on(disk, keys)) { // so that a mark covers the record
             Fixture.start(storage);
             storage.idle();
         }

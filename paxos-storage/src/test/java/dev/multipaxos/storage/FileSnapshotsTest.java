@@ -23,7 +23,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** What the directory holds of snapshots, when, and what becomes of it when the disk fails. */
+/** Tests which snapshot files the directory contains at each stage, and how disk failures affect them. */
 class FileSnapshotsTest {
 
     private MemoryDisk disk = new MemoryDisk();
@@ -55,7 +55,7 @@ class FileSnapshotsTest {
     }
 
     @Test
-    void a_snapshot_is_a_file_named_after_group_and_slot_and_replaces_the_one_before() throws Exception {
+    void a_snapshot_file_is_named_after_its_group_and_slot_and_replaces_the_previous_one() throws Exception {
         commit(storage, 3, 12_345, content(1, 100));
         assertThat(only(files())).matches("snapshot-3-12345-[0-9a-f]{16}\\.snap");
         commit(storage, 3, 12_346, content(2, 100));
@@ -63,11 +63,13 @@ class FileSnapshotsTest {
     }
 
     @Test
-    void one_that_is_replaced_is_cut_down_under_the_name_of_an_unfinished_one() throws Exception {
+    void a_replaced_snapshot_is_renamed_as_unfinished_before_it_is_truncated() throws Exception {
         commit(storage, 1, 8, content(8, 200_000));
         disk.deletesFail = true;
         commit(storage, 1, 9, content(9, 100));
-        assertThat(files()).as("what a crash in between leaves").hasSize(2);
+        assertThat(files())
+                .as("the files that a crash before the deletion leaves")
+                .hasSize(2);
         String old = files().stream()
                 .filter(name -> name.endsWith(".new"))
                 .findFirst()
@@ -80,7 +82,7 @@ class FileSnapshotsTest {
     }
 
     @Test
-    void while_it_is_written_it_has_another_name_and_a_start_removes_what_was_not_finished() throws Exception {
+    void an_unfinished_snapshot_has_a_temporary_name_and_is_deleted_at_the_next_start() throws Exception {
         SnapshotStore.Writer writer = storage.snapshots().create(1, 5);
         writer.write(content(5, 200_000), 0, 200_000);
         String unfinished = only(files());
@@ -94,7 +96,7 @@ class FileSnapshotsTest {
     }
 
     @Test
-    void a_close_removes_what_is_not_finished_and_lets_the_files_go() throws Exception {
+    void close_deletes_unfinished_snapshots_and_closes_all_files() throws Exception {
         SnapshotStore.Id id = commit(storage, 1, 4, content(4, 100));
         SnapshotStore.Reader reader = storage.snapshots().open(id);
         SnapshotStore.Writer writer = storage.snapshots().create(1, 5);
@@ -108,7 +110,7 @@ class FileSnapshotsTest {
     }
 
     @Test
-    void an_old_one_that_was_still_read_goes_with_its_reader_or_when_the_next_life_has_read_the_new_one()
+    void an_old_snapshot_in_use_is_deleted_when_its_reader_closes_or_the_next_run_has_read_the_new_one()
             throws Exception {
         SnapshotStore.Id old = commit(storage, 1, 4, content(4, 100));
         SnapshotStore.Reader reader = Objects.requireNonNull(storage.snapshots().open(old));
@@ -130,9 +132,12 @@ class FileSnapshotsTest {
         assertThat(files()).hasSize(2);
     }
 
-    /** As after a crash before the older one was removed, or after a life in which the newer one was found to be damaged. */
+    /**
+     * Both snapshots exist after a crash before the older one was deleted, or after a run that found the newer one
+     * corrupt.
+     */
     @Test
-    void a_start_keeps_the_older_one_until_all_of_the_newer_one_was_read() throws Exception {
+    void a_start_keeps_the_older_snapshot_until_the_newer_one_has_been_read_completely() throws Exception {
         byte[] content = content(4, 200_000);
         SnapshotStore.Id old = commit(storage, 1, 4, content);
         SnapshotStore.Reader reader = storage.snapshots().open(old);
@@ -142,7 +147,7 @@ class FileSnapshotsTest {
                 .filter(name -> name.startsWith("snapshot-1-5-"))
                 .findFirst()
                 .orElseThrow();
-        disk.bytes(newest)[150_000] ^= 1; // its third chunk
+        disk.bytes(newest)[150_000] ^= 1; // in the third chunk
         assertThat(reader).isNotNull();
 
         storage = Fixture.on(disk);
@@ -159,7 +164,7 @@ class FileSnapshotsTest {
 
     @Tag("long")
     @Test
-    void it_is_forced_in_portions_so_that_the_journal_never_waits_for_a_large_one() throws Exception {
+    void a_snapshot_is_fsynced_in_portions_so_that_it_never_stalls_the_journal() throws Exception {
         int before = disk.forces;
         byte[] part = content(1, 1024 * 1024);
         try (SnapshotStore.Writer writer = storage.snapshots().create(1, 5)) {
@@ -172,7 +177,7 @@ class FileSnapshotsTest {
     }
 
     @Test
-    void a_full_disk_costs_the_snapshot_and_nothing_else() throws Exception {
+    void a_full_disk_fails_the_snapshot_but_not_the_journal() throws Exception {
         SnapshotStore.Id old = commit(storage, 1, 4, content(4, 100_000));
         for (int failing = 1; failing <= 5; failing++) {
             disk.writesFailFrom = disk.writes + failing - 1;
@@ -196,7 +201,7 @@ class FileSnapshotsTest {
     }
 
     @Test
-    void a_force_that_fails_costs_the_snapshot_and_is_not_tried_again() throws Exception {
+    void a_failed_fsync_discards_the_snapshot_and_is_not_retried() throws Exception {
         try (SnapshotStore.Writer writer = storage.snapshots().create(1, 5)) {
             writer.write(content(5, 1000), 0, 1000);
             disk.forcesFailFrom = disk.forces;
@@ -215,7 +220,7 @@ class FileSnapshotsTest {
     }
 
     @Test
-    void one_of_a_later_version_is_named_and_left_alone_and_does_not_keep_the_storage_from_starting() throws Exception {
+    void a_snapshot_in_a_newer_format_is_reported_and_kept_and_does_not_prevent_a_start() throws Exception {
         commit(storage, 1, 5, content(5, 100));
         byte[] bytes = disk.bytes(only(files()));
         bytes[8] = 9;
@@ -236,7 +241,7 @@ class FileSnapshotsTest {
     }
 
     @Test
-    void one_of_another_cluster_is_named_and_left_alone() throws Exception {
+    void a_snapshot_of_another_cluster_is_reported_and_kept() throws Exception {
         MemoryDisk other = new MemoryDisk();
         try (FileStorage elsewhere = Fixture.on(other)) {
             elsewhere.open(NODE, Bytes.utf8("other founders"));
@@ -263,7 +268,7 @@ class FileSnapshotsTest {
     }
 
     @Test
-    void an_older_one_that_is_whole_stands_in_for_a_newer_one_that_is_not() throws Exception {
+    void an_intact_older_snapshot_is_used_if_the_newer_one_is_corrupt() throws Exception {
         SnapshotStore.Id old = commit(storage, 1, 4, content(4, 100));
         String older = only(files());
         byte[] bytes = disk.bytes(older).clone();
@@ -271,7 +276,7 @@ class FileSnapshotsTest {
         storage.close();
         byte[] newer = disk.bytes(only(files()));
         newer[newer.length - 1] ^= 1; // its last byte
-        disk.put(older, bytes); // as after a crash before it was removed
+        disk.put(older, bytes); // simulates a crash before the older snapshot was deleted
 
         storage = Fixture.on(disk);
         Fixture.start(storage);
@@ -279,13 +284,13 @@ class FileSnapshotsTest {
         assertThat(read(storage, old)).isEqualTo(content(4, 100));
         SnapshotStore.Id id = commit(storage, 1, 4, content(6, 100));
         assertThat(storage.snapshots().latest(1)).isEqualTo(id);
-        assertThat(files()).hasSize(2); // the newer one may be readable tomorrow, and nothing else holds what is in it
+        assertThat(files()).hasSize(2); // the newer snapshot may become readable, and its data exists nowhere else
         commit(storage, 1, 5, content(7, 100));
         assertThat(only(files())).startsWith("snapshot-1-5-");
     }
 
     @Test
-    void one_that_cannot_be_read_for_a_moment_outlives_an_older_one_that_comes_meanwhile() throws Exception {
+    void a_temporarily_unreadable_snapshot_survives_the_commit_of_an_older_one() throws Exception {
         SnapshotStore.Id newer = commit(storage, 1, 5, content(5, 100));
         disk.unreadable = only(files());
         disk.unreadableAt = 70; // in its first chunk
@@ -306,7 +311,7 @@ class FileSnapshotsTest {
     }
 
     @Test
-    void wherever_it_cannot_be_read_for_a_moment_it_is_the_latest_again_without_another_start() throws Exception {
+    void a_temporarily_unreadable_snapshot_becomes_the_latest_again_without_a_restart() throws Exception {
         SnapshotStore.Id id = commit(storage, 1, 5, content(5, 100_000));
         int size = disk.bytes(only(files())).length;
         for (int place : List.of(0, 64, 65_000, 70_000, size - 1)) { // header, chunks, trailer
@@ -328,7 +333,7 @@ class FileSnapshotsTest {
     }
 
     @Test
-    void what_turns_out_to_be_damaged_when_it_can_be_read_again_is_not_tried_any_more() throws Exception {
+    void a_snapshot_that_proves_corrupt_once_it_is_readable_is_not_retried() throws Exception {
         SnapshotStore.Id id = commit(storage, 1, 5, content(5, 100));
         disk.unreadable = only(files());
         disk.unreadableAt = 3;
@@ -340,7 +345,7 @@ class FileSnapshotsTest {
     }
 
     @Test
-    void a_directory_that_has_lost_its_identity_is_not_formatted_over_a_snapshot() throws Exception {
+    void a_directory_with_a_snapshot_but_no_identity_is_not_formatted() throws Exception {
         commit(storage, 1, 5, content(5, 100));
         storage.close();
         String snapshot = only(files());
@@ -358,7 +363,7 @@ class FileSnapshotsTest {
     }
 
     @Test
-    void names_that_are_no_snapshots_are_left_alone() throws Exception {
+    void files_whose_names_only_resemble_snapshots_are_ignored() throws Exception {
         storage.close();
         List<String> others = List.of(
                 "snapshot-0x1-5-0000000000000001.snap",

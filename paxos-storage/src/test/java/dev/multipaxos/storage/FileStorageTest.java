@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
 class FileStorageTest {
 
     @Test
-    void what_was_appended_comes_back_in_order() throws Exception {
+    void appended_records_are_replayed_in_order() throws Exception {
         MemoryDisk disk = new MemoryDisk();
         List<Stored> written = new ArrayList<>();
         try (FileStorage storage = on(disk)) {
@@ -43,7 +43,7 @@ class FileStorageTest {
     }
 
     @Test
-    void what_was_not_synced_is_not_written() throws Exception {
+    void records_are_not_written_before_a_sync() throws Exception {
         MemoryDisk disk = new MemoryDisk();
         try (FileStorage storage = on(disk)) {
             start(storage);
@@ -56,7 +56,7 @@ class FileStorageTest {
 
     @Tag("long")
     @Test
-    void a_sync_is_one_write_and_one_force_whatever_was_appended() throws Exception {
+    void a_sync_takes_one_write_and_one_fsync_for_any_number_of_records() throws Exception {
         MemoryDisk disk = new MemoryDisk();
         // The background thread never runs, so the writes that enlarge the reserve are not counted.
         try (FileStorage storage =
@@ -76,7 +76,7 @@ class FileStorageTest {
     }
 
     @Test
-    void a_mark_follows_the_last_batch_once() throws Exception {
+    void an_idle_storage_writes_only_one_mark_after_the_last_batch() throws Exception {
         MemoryDisk disk = new MemoryDisk();
         try (FileStorage storage = on(disk)) {
             start(storage);
@@ -92,7 +92,7 @@ class FileStorageTest {
     }
 
     @Test
-    void many_small_segments_and_many_starts() throws Exception {
+    void records_and_identity_survive_many_rotations_and_restarts() throws Exception {
         MemoryDisk disk = new MemoryDisk();
         List<Stored> written = new ArrayList<>();
         long position = 0;
@@ -121,7 +121,7 @@ class FileStorageTest {
     }
 
     @Test
-    void a_record_larger_than_a_segment_gets_one_of_its_own_size() throws Exception {
+    void a_record_larger_than_a_segment_gets_a_larger_segment() throws Exception {
         MemoryDisk disk = new MemoryDisk();
         List<Stored> written = List.of(Stored.of(1, 1, 10), Stored.of(1, 2, 100_000), Stored.of(1, 3, 10));
         try (FileStorage storage = on(disk)) {
@@ -135,7 +135,7 @@ class FileStorageTest {
     }
 
     @Test
-    void short_writes_go_on_where_they_stopped() throws Exception {
+    void a_short_write_is_resumed_where_it_stopped() throws Exception {
         MemoryDisk disk = new MemoryDisk();
         disk.writeBytesMax = 1000;
         List<Stored> written = new ArrayList<>();
@@ -154,7 +154,7 @@ class FileStorageTest {
     }
 
     @Test
-    void a_failed_force_is_final() throws Exception {
+    void a_failed_fsync_fails_the_storage_permanently() throws Exception {
         MemoryDisk disk = new MemoryDisk();
         Stored first = Stored.of(1, 1, 100);
         try (FileStorage storage = on(disk)) {
@@ -172,7 +172,7 @@ class FileStorageTest {
     }
 
     @Test
-    void a_failed_write_is_final() throws Exception {
+    void a_failed_write_fails_the_storage_permanently() throws Exception {
         MemoryDisk disk = new MemoryDisk();
         try (FileStorage storage = on(disk)) {
             start(storage);
@@ -191,11 +191,11 @@ class FileStorageTest {
         assertThat(failureOf(storage::sync)).isSameAs(failure);
         assertThat(failureOf(storage::idle)).isSameAs(failure);
         assertThat(failureOf(() -> Stored.of(1, 3, 100).appendTo(storage))).isSameAs(failure);
-        assertThat(disk.operations).as("nothing is tried again").isEqualTo(operations);
+        assertThat(disk.operations).as("no disk operation is retried").isEqualTo(operations);
     }
 
     @Test
-    void an_error_of_the_machine_is_final_too() throws Exception {
+    void a_jvm_error_during_a_sync_fails_the_storage_permanently() throws Exception {
         MemoryDisk disk = new MemoryDisk();
         try (FileStorage storage = on(disk)) {
             start(storage);
@@ -207,11 +207,11 @@ class FileStorageTest {
     }
 
     @Test
-    void a_start_that_failed_stays_failed() throws Exception {
+    void a_failed_start_fails_the_storage_permanently() throws Exception {
         MemoryDisk disk = Fixture.written(List.of(List.of(Stored.of(1, 1, 100))));
         try (FileStorage storage = on(disk)) {
             storage.open(NODE, FOUNDING);
-            disk.forcesFailFrom = disk.forces + 1; // of the mark behind what was found
+            disk.forcesFailFrom = disk.forces + 1; // the fsync of the mark after the recovered records
             disk.forcesFailTo = disk.forces + 2;
             StorageException failure = failureOf(() -> Fixture.replay(storage));
             assertThat(failure.code()).isEqualTo(StorageException.Code.IO_FAILED);
@@ -261,7 +261,7 @@ class FileStorageTest {
 
     @Tag("long")
     @Test
-    void a_segment_that_cannot_be_made_in_advance_is_made_when_needed() throws Exception {
+    void a_segment_whose_preallocation_failed_is_created_on_demand() throws Exception {
         MemoryDisk disk = new MemoryDisk();
         List<Runnable> later = new ArrayList<>();
         List<Stored> written = new ArrayList<>();
@@ -289,7 +289,7 @@ class FileStorageTest {
     }
 
     @Test
-    void a_segment_that_cannot_be_made_in_advance_is_not_tried_again_before_it_is_needed() throws Exception {
+    void a_failed_preallocation_is_not_retried_before_the_segment_is_needed() throws Exception {
         MemoryDisk disk = new MemoryDisk();
         List<Runnable> later = new ArrayList<>();
         try (FileStorage storage =
@@ -309,12 +309,12 @@ class FileStorageTest {
                 Stored.of(1, slot, 500).appendTo(storage);
                 storage.sync();
             }
-            assertThat(later).as("after the next one was needed").hasSizeGreaterThan(1);
+            assertThat(later).as("preallocations after the next rotation").hasSizeGreaterThan(1);
         }
     }
 
     @Test
-    void a_slot_is_read_with_every_record_it_has() throws Exception {
+    void reading_a_slot_returns_all_its_records() throws Exception {
         MemoryDisk disk = new MemoryDisk();
         try (FileStorage storage = on(disk)) {
             start(storage);
@@ -339,7 +339,7 @@ class FileStorageTest {
 
     @Tag("long")
     @Test
-    void a_read_stops_when_it_has_enough_and_says_where() throws Exception {
+    void a_read_stops_at_its_byte_limit_and_returns_the_last_slot_read() throws Exception {
         MemoryDisk disk = new MemoryDisk();
         try (FileStorage storage = on(disk)) {
             start(storage);
@@ -362,7 +362,7 @@ class FileStorageTest {
 
     @Tag("long")
     @Test
-    void a_random_workload_equals_its_model_and_reads_equal_it_too() throws Exception {
+    void replay_and_reads_match_a_model_under_a_random_workload() throws Exception {
         for (long seed = 1; seed <= 30; seed++) {
             SplittableRandom random = new SplittableRandom(seed);
             MemoryDisk disk = new MemoryDisk();
@@ -449,7 +449,7 @@ class FileStorageTest {
     }
 
     @Test
-    void a_visitor_that_cannot_read_a_record_stops_the_start_and_names_it() throws Exception {
+    void a_visitor_that_rejects_a_record_fails_the_start_with_the_location_of_the_record() throws Exception {
         MemoryDisk disk = Fixture.written(List.of(List.of(Stored.of(1, 1, 10))));
         try (FileStorage storage = on(disk)) {
             storage.open(NODE, FOUNDING);

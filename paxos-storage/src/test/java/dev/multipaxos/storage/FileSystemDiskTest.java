@@ -25,13 +25,13 @@ import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What is asked of the disk reaches the operating system. */
+/** Checks that disk operations reach the operating system. */
 class FileSystemDiskTest {
 
     @TempDir
     Path temp;
 
-    /** Nobody can see a force, but one that is interrupted throws. */
+    /** Detects an fsync by the exception that it throws on an interrupted thread. It is not observable otherwise. */
     private static void assertThatItForces(ThrowingCallable call) {
         Thread.currentThread().interrupt();
         try {
@@ -42,19 +42,20 @@ class FileSystemDiskTest {
     }
 
     @Test
-    void a_file_is_forced_and_so_is_its_directory_and_the_parent_of_one_that_is_made() throws IOException {
+    void a_file_its_directory_and_the_parent_of_a_new_directory_are_fsynced() throws IOException {
         FileSystemDisk disk = new FileSystemDisk(temp);
         try (DiskFile file = disk.create("file")) {
             assertThatItForces(() -> file.force(false));
         }
         Assumptions.assumeTrue(
-                temp.getFileSystem().supportedFileAttributeViews().contains("posix"), "no directory can be opened");
+                temp.getFileSystem().supportedFileAttributeViews().contains("posix"),
+                "this file system cannot open directories");
         assertThatItForces(disk::syncDirectory);
         assertThatItForces(new FileSystemDisk(temp.resolve("new"))::createDirectory);
     }
 
     @Test
-    void a_file_that_was_closed_is_let_go() throws IOException {
+    void closing_a_file_closes_its_channel() throws IOException {
         DiskFile file = new FileSystemDisk(temp).create("file");
         file.close();
         assertThatThrownBy(file::size).isInstanceOf(ClosedChannelException.class);
@@ -86,7 +87,7 @@ class FileSystemDiskTest {
     }
 
     @Test
-    void the_page_cache_is_passed_where_the_file_system_allows_it() throws Exception {
+    void direct_reads_are_used_where_the_file_system_supports_them() throws Exception {
         Assumptions.assumeTrue(allowsReadsPastTheCache(Files.writeString(temp.resolve("file"), "here")));
         FileSystemDisk disk = new FileSystemDisk(temp);
         DiskFile file = requireNonNull(disk.openPastCache("file"));
@@ -97,7 +98,7 @@ class FileSystemDiskTest {
     }
 
     @Test
-    void a_directory_is_in_use_while_it_is_locked_and_asking_does_not_lock_it() throws IOException {
+    void a_directory_is_in_use_while_it_is_locked_and_the_check_does_not_lock_it() throws IOException {
         FileSystemDisk disk = new FileSystemDisk(temp);
         assertThat(FileStorage.isInUse(disk)).isFalse();
         for (int i = 0; i < 2; i++) {
@@ -109,7 +110,7 @@ class FileSystemDiskTest {
     }
 
     @Test
-    void a_lock_that_could_not_be_taken_can_be_taken_later() throws IOException {
+    void a_lock_can_be_acquired_after_a_failed_attempt() throws IOException {
         FileSystemDisk disk = new FileSystemDisk(temp);
         Path inTheWay = Files.createDirectory(temp.resolve("LOCK"));
         assertThatThrownBy(() -> disk.lock("LOCK")).isInstanceOf(IOException.class);
@@ -120,7 +121,7 @@ class FileSystemDiskTest {
     }
 
     @Test
-    void a_directory_that_is_not_there_yet_is_of_no_node() throws StorageException {
+    void a_directory_that_does_not_exist_yet_belongs_to_no_node() throws StorageException {
         try (FileStorage storage = FileStorage.at(temp.resolve("new"))) {
             assertThat(storage.node()).isZero();
             assertThat(storage).hasToString("the directory " + temp.resolve("new"));

@@ -20,15 +20,15 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** File systems as they are: what they refuse, and what else lies there. */
+/** Tests the limitations of real file systems, and unrelated files in the data directory. */
 class FileSystemsTest {
     @TempDir
     Path temp;
 
-    /** An archive is a file system that opens no directory, as Windows does not. */
+    /** Like Windows, the ZIP file system cannot open a directory. */
     @Tag("long")
     @Test
-    void a_storage_starts_where_no_directory_can_be_opened_to_force_it() throws Exception {
+    void a_storage_starts_on_a_file_system_that_cannot_fsync_directories() throws Exception {
         URI archive = URI.create("jar:" + temp.resolve("archive.zip").toUri());
         try (FileSystem system = FileSystems.newFileSystem(archive, Map.of("create", "true"))) {
             Path directory = system.getPath("/node");
@@ -46,7 +46,7 @@ class FileSystemsTest {
 
     @Tag("long")
     @Test
-    void what_others_keep_in_the_directory_is_left_alone() throws Exception {
+    void unrelated_files_in_the_directory_are_left_unchanged() throws Exception {
         Files.createDirectory(temp.resolve("lost+found"));
         Files.createDirectory(temp.resolve(".Trash-1000"));
         List<String> files = List.of(".DS_Store", "System Volume Information", "journal.txt", "notes.new");
@@ -68,10 +68,11 @@ class FileSystemsTest {
     }
 
     @Test
-    void memory_that_looks_like_a_disk_is_not_taken_for_one() throws Exception {
+    void direct_reads_are_not_used_on_tmpfs() throws Exception {
         Path memory = Path.of("/dev/shm");
         Assumptions.assumeTrue(
-                Files.isWritable(memory) && Files.getFileStore(memory).type().equals("tmpfs"), "no such file system");
+                Files.isWritable(memory) && Files.getFileStore(memory).type().equals("tmpfs"),
+                "tmpfs is not available");
         Path directory = Files.createTempDirectory(memory, "paxos-");
         Path file = Files.writeString(directory.resolve("file"), "here");
         try {
@@ -83,7 +84,7 @@ class FileSystemsTest {
     }
 
     @Test
-    void a_volume_says_how_large_it_is() throws IOException {
+    void a_disk_reports_the_size_of_its_volume() throws IOException {
         FileSystemDisk disk = new FileSystemDisk(temp);
         assertThat(disk.usableBytes()).isBetween(1L, disk.volumeBytes());
         assertThat(disk.volumeBytes()).isEqualTo(Files.getFileStore(temp).getTotalSpace());

@@ -9,7 +9,7 @@ import java.util.SplittableRandom;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
-/** What the tests append and read back. */
+/** Test records, and helpers that append and replay them. */
 final class Fixture {
     static final int NODE = 7;
     static final Bytes FOUNDING = Bytes.utf8("three founders");
@@ -32,14 +32,14 @@ final class Fixture {
         }
     }
 
-    /** What may be lost, as a visitor hears it. */
+    /** A possible loss, as it is reported to a visitor. */
     record Lost(int group, long slotFrom, long slotTo, long round, int node) {
         boolean covers(Stored record) {
             return group == record.group() && slotFrom <= record.slotFrom() && record.slotTo() <= slotTo;
         }
     }
 
-    /** Takes damage, and goes on. */
+    /** A visitor that records corruption and lets the replay continue. */
     static final class Patient implements RecordVisitor {
         final List<Stored> found = new ArrayList<>();
         final List<Lost> lost = new ArrayList<>();
@@ -55,7 +55,7 @@ final class Fixture {
         }
     }
 
-    /** Opens and replays, whatever is lost. */
+    /** Opens and replays a storage, tolerating corruption. */
     static Patient startPatiently(FileStorage storage) throws StorageException {
         Patient visitor = new Patient();
         storage.open(NODE, FOUNDING);
@@ -63,12 +63,12 @@ final class Fixture {
         return visitor;
     }
 
-    /** A storage over a disk in memory that makes spare segments at once. */
+    /** Creates a storage on an in-memory disk. It preallocates spare segments synchronously. */
     static FileStorage on(MemoryDisk disk) {
         return FileStorage.on(disk, Runnable::run, disk.ids::nextLong).withSegmentBytes(SEGMENT_BYTES);
     }
 
-    /** {@return a storage that encrypts, if there are keys} */
+    /** {@return the storage, with encryption unless the keys are null} */
     static FileStorage with(@Nullable Keys keys, FileStorage storage) {
         return keys == null ? storage : storage.withKeys(keys);
     }
@@ -77,7 +77,7 @@ final class Fixture {
         return new SplittableRandom(seed)::nextLong;
     }
 
-    /** Opens and replays. */
+    /** Opens and replays a storage. */
     static List<Stored> start(FileStorage storage) throws StorageException {
         storage.open(NODE, FOUNDING);
         return replay(storage);
@@ -89,19 +89,19 @@ final class Fixture {
         return found;
     }
 
-    /** Opens, replays, closes. */
+    /** Opens, replays and closes a storage. */
     static List<Stored> contents(MemoryDisk disk) throws StorageException {
         try (FileStorage storage = on(disk)) {
             return start(storage);
         }
     }
 
-    /** {@return a disk with batches of some records each; the last one is synced but no mark covers it} */
+    /** {@return a disk that contains the batches; the last batch is synced, but no mark covers it} */
     static MemoryDisk written(List<List<Stored>> batches) throws StorageException {
         return written(batches, SEGMENT_BYTES);
     }
 
-    /** {@return the same with segments of another size} */
+    /** {@return a disk like that of {@link #written(List)}, with the given segment size} */
     static MemoryDisk written(List<List<Stored>> batches, int segmentBytes) throws StorageException {
         MemoryDisk disk = new MemoryDisk();
         try (FileStorage storage = on(disk).withSegmentBytes(segmentBytes)) {

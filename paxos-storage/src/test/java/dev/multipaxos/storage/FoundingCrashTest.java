@@ -15,7 +15,7 @@ import java.util.SplittableRandom;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
-/** A founding record that takes the place of another one, whatever a crash leaves. */
+/** Crashes the storage at every step while it replaces its bootstrap configuration. */
 class FoundingCrashTest {
     private static final Bytes CORRECTED = Bytes.utf8("four founders, after all");
 
@@ -24,7 +24,7 @@ class FoundingCrashTest {
     }
 
     @Test
-    void a_crash_leaves_the_one_or_the_other_and_all_that_was_written_before() throws Exception {
+    void a_crash_leaves_the_old_or_the_new_bootstrap_configuration_and_all_earlier_records() throws Exception {
         Stored pin = Stored.of(1, 1, 40);
         RecordedDisk disk = new RecordedDisk(Map.of());
         FileStorage storage = on(disk, 1);

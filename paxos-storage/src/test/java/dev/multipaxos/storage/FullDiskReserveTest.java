@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** Another program takes all free space, again and again, from a storage that has written little. */
+/** Tests a nearly empty storage while another program repeatedly uses up all free space. */
 class FullDiskReserveTest {
 
     private static final int SEGMENT_BYTES = 2 * Reserve.MINIMAL_SEGMENT_BYTES;
@@ -117,7 +117,7 @@ class FullDiskReserveTest {
     }
 
     @Test
-    void an_idle_storage_restores_the_minimal_reserve_when_there_is_room_again() throws StorageException {
+    void an_idle_storage_restores_the_minimal_reserve_when_space_is_freed() throws StorageException {
         try (FileStorage storage = started()) {
             int minimum = disk.bytes(Reserve.FILE).length;
             fillDisk();

@@ -19,25 +19,25 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 /**
- * Where {@code bin/nightly fuzz} hands bytes to what reads the small files of a directory, and the heads of the large
- * ones: as they are, and behind a right checksum. Each build does the same with the seeds, and with what was found
- * before. What is damaged without a right checksum is {@link RotMatrixTest}'s.
+ * The target of {@code bin/nightly fuzz} for the parsers of the small files and of the headers of the large files. Each
+ * input is parsed both as a raw file and as a payload whose checksum was valid. Every build runs the seeds and the
+ * earlier findings. {@link RotMatrixTest} covers corruption that a checksum detects.
  */
 public final class FuzzedFilesTest {
 
-    /** What was found; a file for each. */
+    /** The inputs that the fuzzer has found, one per file. */
     private static final Path FOUND = Path.of("src", "test", "resources", "fuzz");
 
     private static final Owner OWNER = new Owner(2, 7, Bytes.utf8("founded"), Bytes.utf8("anew"), Bytes.utf8("few"));
 
-    /** What reads a file, or says that it cannot be read. */
+    /** A parser that returns the decoded content or throws. */
     private interface Read<T> {
         T from(ByteBuffer content, int format) throws IOException;
     }
 
     FuzzedFilesTest() {}
 
-    /** Called by the fuzzer before it begins, with the directory where it looks for seeds. */
+    /** Writes the seeds to the fuzzer's corpus directory. The fuzzer calls this method before it starts. */
     public static void fuzzerInitialize(String[] arguments) throws IOException {
         int seed = 0;
         for (byte[] bytes : seeds()) {
@@ -45,7 +45,7 @@ public final class FuzzedFilesTest {
         }
     }
 
-    /** Called by the fuzzer, again and again. */
+    /** Parses one input. The fuzzer calls this method repeatedly. */
     public static void fuzzerTestOneInput(byte[] bytes) throws IOException {
         for (int format = 1; format <= Owner.FORMAT; format++) {
             Owner owner =
@@ -128,14 +128,14 @@ public final class FuzzedFilesTest {
     }
 
     @Test
-    void seeds_and_what_was_found_are_read_or_refused() throws IOException {
+    void seeds_and_earlier_findings_are_parsed_or_rejected() throws IOException {
         for (byte[] bytes : seeds()) {
             fuzzerTestOneInput(bytes);
         }
     }
 
     @Test
-    void a_length_that_lies_behind_a_right_checksum_is_refused_before_so_much_is_allocated() throws IOException {
+    void an_invalid_length_with_a_valid_checksum_is_rejected_before_allocation() throws IOException {
         byte[] lying = rest(OWNER.encode());
         for (int length : new int[] {Integer.MAX_VALUE, -1}) {
             ByteBuffer.wrap(lying).order(ByteOrder.LITTLE_ENDIAN).putInt(16, length);

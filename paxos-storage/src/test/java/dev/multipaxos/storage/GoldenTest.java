@@ -22,8 +22,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * A directory of every format that was released must open for ever. {@code -Dgolden.write=DIRECTORY} writes one with the
- * format of today; a directory that is here is never replaced.
+ * Checks that a directory in any released format still opens. {@code -Dgolden.write=DIRECTORY} writes a directory in
+ * the current format. Never replace an existing golden directory.
  */
 class GoldenTest {
     private static final String WRITE = "golden.write";
@@ -59,7 +59,7 @@ class GoldenTest {
         }
     }
 
-    /** It has a manifest of format 2, which was trimmed, and batch headers that tell the boot count. */
+    /** The directory has been trimmed. Its manifest has format 2, and its batch headers contain the boot count. */
     @Test
     void a_directory_of_format_2_opens(@TempDir Path temp) throws Exception {
         String target = System.getProperty(WRITE);
@@ -90,7 +90,7 @@ class GoldenTest {
         }
     }
 
-    /** Its files are of format 2, as those are that are encrypted: the journal with two keys, and a snapshot. */
+    /** The directory has a journal that uses two keys, and a snapshot. Like all encrypted files, they have format 2. */
     @Test
     void an_encrypted_directory_opens(@TempDir Path temp) throws Exception {
         String target = System.getProperty(WRITE);
@@ -107,7 +107,7 @@ class GoldenTest {
     }
 
     private static void writeEncrypted(Path directory, Keys keys) throws StorageException {
-        for (String key : List.of("2025", "2026")) { // the second life copies the end of the first
+        for (String key : List.of("2025", "2026")) { // the second run copies the tail of the first
             keys.current = key;
             try (FileStorage storage = FileStorage.at(directory, keys).withSegmentBytes(Fixture.SEGMENT_BYTES)) {
                 int batches = Fixture.start(storage).size() / 2;

@@ -4,12 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
 
-/** Where the slots of one group are. */
+/** Tests the index that locates the slots of one group. */
 class GroupIndexTest {
 
     /** A new leader proposes old slots again, so a later block may begin with a lower slot. */
     @Test
-    void the_blocks_that_a_trim_leaves_keep_their_own_slots() {
+    void blocks_that_remain_after_a_trim_keep_their_slot_ranges() {
         GroupIndex index = new GroupIndex();
         index.add(0, 100, 7, 9);
         index.hold(0, 9, 100);

@@ -16,10 +16,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What a look through a directory tells: all that is in it, and all that is wrong with it. */
+/** Checks that an inspection reports the contents of a directory and all corruption in it. */
 class InspectionTest extends SmallSegments {
 
-    /** Notes what it is told, a line for each. */
+    /** Records each callback as a line of text. */
     private static final class Told implements DirectoryVisitor {
         final List<String> lines = new ArrayList<>();
 
@@ -119,7 +119,7 @@ class InspectionTest extends SmallSegments {
     }
 
     @Test
-    void a_directory_that_is_not_a_storage_tells_nothing() throws Exception {
+    void inspecting_a_directory_that_is_not_a_storage_reports_no_contents() throws Exception {
         MemoryDisk other = new MemoryDisk();
         other.put("notes", new byte[3]);
         Told told = new Told();
@@ -128,7 +128,7 @@ class InspectionTest extends SmallSegments {
     }
 
     @Test
-    void everything_is_told_in_the_order_in_which_it_was_written() throws Exception {
+    void contents_are_reported_in_the_order_in_which_they_were_written() throws Exception {
         storage.append(1, 2, 8, 8, 11, 3, Bytes.EMPTY, Bytes.EMPTY);
         storage.append(2, 2, 9, 9, 12, 4, Bytes.EMPTY, Bytes.EMPTY);
         storage.trim(1, 5, 0, 0);
@@ -155,7 +155,7 @@ class InspectionTest extends SmallSegments {
 
     @ParameterizedTest
     @ValueSource(strings = {Owner.FILE, Manifest.FILE})
-    void a_small_file_may_have_lost_a_copy_or_both_or_its_meaning_or_be_missing(String file) throws Exception {
+    void a_corrupt_unparsable_or_missing_identity_or_manifest_is_reported(String file) throws Exception {
         disk.bytes(file)[20] ^= 1;
         isDamaged(file, 0, "the next start puts that right");
         disk.bytes(file)[4096 + 20] ^= 1;
@@ -168,14 +168,14 @@ class InspectionTest extends SmallSegments {
     }
 
     @Test
-    void the_manifest_of_another_storage_is_named() throws Exception {
+    void a_manifest_of_another_storage_is_reported() throws Exception {
         Manifest other = Manifest.first(1234, Places.manifest(disk).segments().get(0));
         new CopiedFile(disk, Manifest.FILE, Manifest.MAGIC, Manifest.FORMAT).write(other.encode());
         isDamaged(Manifest.FILE, 0, "another storage");
     }
 
     @Test
-    void a_segment_with_records_that_an_old_manifest_does_not_name_is_damage() throws Exception {
+    void a_segment_with_records_that_a_stale_manifest_omits_is_reported_as_corruption() throws Exception {
         write(1, 1);
         byte[] old = disk.bytes(Manifest.FILE).clone();
         write(1, 2);
@@ -185,7 +185,7 @@ class InspectionTest extends SmallSegments {
     }
 
     @Test
-    void segments_that_were_trimmed_or_made_in_advance_are_no_damage() throws Exception {
+    void trimmed_and_preallocated_segments_are_not_reported_as_corruption() throws Exception {
         write(1, 6);
         work();
         trim(1, 4);
@@ -194,7 +194,7 @@ class InspectionTest extends SmallSegments {
     }
 
     @Test
-    void a_segment_that_cannot_be_used_is_named_and_the_others_are_told() throws Exception {
+    void an_unusable_segment_is_reported_and_the_other_segments_are_still_listed() throws Exception {
         write(1, 5);
         String second = Places.segment(disk, 1);
         disk.bytes(second)[20] ^= 1;
@@ -219,7 +219,7 @@ class InspectionTest extends SmallSegments {
     }
 
     @Test
-    void a_copy_that_has_not_got_its_name_yet_is_read_as_the_segment_that_it_is() throws Exception {
+    void a_tail_copy_that_is_not_yet_renamed_is_read_as_its_segment() throws Exception {
         write(1, 1);
         String only = Places.segment(disk, 0);
         List<String> before = look().lines;
@@ -228,7 +228,7 @@ class InspectionTest extends SmallSegments {
     }
 
     @Test
-    void segments_that_were_left_end_where_the_next_one_says_and_with_the_record_that_it_names() throws Exception {
+    void the_end_of_a_sealed_segment_must_match_the_header_of_the_next_segment() throws Exception {
         write(1, 3);
         String first = Places.segment(disk, 0);
         String second = Places.segment(disk, 1);
@@ -241,7 +241,7 @@ class InspectionTest extends SmallSegments {
     }
 
     @Test
-    void a_bad_record_below_a_mark_is_damage_and_what_follows_is_told() throws Exception {
+    void a_bad_record_below_a_mark_is_corruption_and_later_records_are_still_listed() throws Exception {
         write(1, 2);
         String only = Places.segment(disk, 0);
         int record = Places.record(disk, only, 1);
@@ -251,7 +251,7 @@ class InspectionTest extends SmallSegments {
     }
 
     @Test
-    void damage_to_the_last_batch_of_a_segment_that_was_left_is_told_once() throws Exception {
+    void corruption_in_the_last_batch_of_a_sealed_segment_is_reported_once() throws Exception {
         write(1, 3);
         String first = Places.segment(disk, 0);
         int record = Places.record(disk, first, 2);
@@ -261,7 +261,7 @@ class InspectionTest extends SmallSegments {
     }
 
     @Test
-    void a_bad_record_above_all_marks_is_a_tail_with_its_whole_batch() throws Exception {
+    void a_bad_record_above_all_marks_makes_its_entire_batch_a_torn_tail() throws Exception {
         write(1, 2);
         String only = Places.segment(disk, 0);
         int start = Places.batch(disk, only, 2);
@@ -274,9 +274,9 @@ class InspectionTest extends SmallSegments {
     }
 
     @Test
-    void a_bad_record_that_begins_at_the_highest_mark_is_a_tail_too() throws Exception {
+    void a_bad_record_that_begins_at_the_highest_mark_is_a_torn_tail() throws Exception {
         write(1, 1);
-        storage.trim(1, 0, storage.durablePosition(), 0); // The manifest marks all that is there.
+        storage.trim(1, 0, storage.durablePosition(), 0); // The mark in the manifest covers all records so far.
         write(1, 1);
         String only = Places.segment(disk, 0);
         Places.damage(disk, only, Places.batch(disk, only, 2));
@@ -284,7 +284,7 @@ class InspectionTest extends SmallSegments {
     }
 
     @Test
-    void what_an_earlier_use_has_left_behind_the_records_is_no_tail() throws Exception {
+    void old_bytes_after_the_records_of_a_reused_segment_are_not_a_torn_tail() throws Exception {
         write(1, 3);
         trim(1, 2);
         work();
@@ -301,7 +301,7 @@ class InspectionTest extends SmallSegments {
     }
 
     @Test
-    void a_segment_that_was_cut_is_named_with_the_size_that_it_should_have() throws Exception {
+    void a_truncated_segment_is_reported_with_its_expected_size() throws Exception {
         String only = Places.segment(disk, 0);
         int end = Places.batch(disk, only, 1);
         Places.cut(disk, only, end + 3);
@@ -310,7 +310,7 @@ class InspectionTest extends SmallSegments {
     }
 
     @Test
-    void a_snapshot_without_its_end_is_damaged_unless_it_was_dismissed() throws Exception {
+    void a_truncated_snapshot_is_corruption_unless_it_was_dismissed() throws Exception {
         String file = snapshot(100);
         Places.cut(disk, file, 70);
         isDamaged(file, 0, file);
@@ -320,7 +320,7 @@ class InspectionTest extends SmallSegments {
     }
 
     @Test
-    void encrypted_files_name_their_key_and_with_it_a_forged_record_is_found() throws Exception {
+    void encrypted_files_report_their_key_and_a_forged_record_is_detected_with_that_key() throws Exception {
         Keys keys = new Keys("2026");
         storage.close();
         disk = new MemoryDisk();

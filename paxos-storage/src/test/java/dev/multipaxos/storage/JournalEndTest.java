@@ -12,13 +12,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Where a start goes on, and what it copies before it does. */
+/** Tests where the journal continues after a start, and which records the start copies first. */
 class JournalEndTest {
     private static final List<Stored> BATCH = List.of(Stored.of(1, 1, 100), Stored.of(2, 1, 2_000));
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void a_start_says_whether_it_has_read_past_the_cache(boolean can) throws Exception {
+    void a_start_reports_whether_it_used_direct_reads(boolean can) throws Exception {
         MemoryDisk disk = Fixture.written(List.of(BATCH));
         disk.readsPastCache = can;
         try (FileStorage storage = Fixture.on(disk)) {
@@ -28,7 +28,7 @@ class JournalEndTest {
     }
 
     @Test
-    void lives_that_append_nothing_go_on_in_one_segment_and_the_position_rises() throws Exception {
+    void restarts_without_appends_stay_in_one_segment_and_advance_the_position() throws Exception {
         MemoryDisk disk = new MemoryDisk();
         long position = 0;
         for (int life = 1; life <= 4; life++) {
@@ -42,7 +42,7 @@ class JournalEndTest {
     }
 
     @Test
-    void a_start_does_not_write_where_only_the_cache_shows_a_batch_whose_force_failed() throws Exception {
+    void a_start_does_not_overwrite_a_batch_that_a_failed_fsync_left_in_the_page_cache() throws Exception {
         MemoryDisk disk = new MemoryDisk();
         try (FileStorage storage = Fixture.on(disk)) {
             Fixture.start(storage);
@@ -56,7 +56,7 @@ class JournalEndTest {
     }
 
     @Test
-    void power_may_fail_at_any_moment_while_the_last_batch_is_copied() throws Exception {
+    void the_last_batch_survives_a_power_loss_at_any_step_of_copying_it() throws Exception {
         MemoryDisk written = Fixture.written(List.of(BATCH));
         boolean done = false;
         for (int operation = 0; !done; operation++) {
@@ -74,14 +74,14 @@ class JournalEndTest {
     }
 
     @Test
-    void a_last_batch_that_is_larger_than_what_is_copied_at_once_comes_back() throws Exception {
+    void a_last_batch_larger_than_the_copy_buffer_is_recovered() throws Exception {
         List<Stored> batch = List.of(Stored.of(1, 1, 300_000));
         MemoryDisk disk = Fixture.written(List.of(batch));
         assertThat(Fixture.contents(disk)).isEqualTo(batch);
     }
 
     @Test
-    void a_group_that_joins_a_batch_at_the_end_of_a_segment_needs_room_in_its_header_too() throws Exception {
+    void a_group_added_to_a_batch_at_the_end_of_a_segment_also_needs_space_in_the_batch_header() throws Exception {
         long heads = RecordLayout.headerLength(0) + RecordLayout.headerLength(2) + 2 * RecordLayout.length(0);
         int fitting = (int) (Fixture.SEGMENT_BYTES - SegmentHeader.BYTES - heads);
         for (int bytes = fitting - 8; bytes <= fitting + 16; bytes += 8) {

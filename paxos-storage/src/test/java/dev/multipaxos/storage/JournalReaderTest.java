@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
-/** What a read of old slots gives, where it stops, and what it says of damage. */
+/** Tests what a read of old slots returns, where it stops, and how it reports corruption. */
 class JournalReaderTest extends SmallSegments {
     private Fixture.Patient reader = new Fixture.Patient();
 
@@ -32,7 +32,7 @@ class JournalReaderTest extends SmallSegments {
     }
 
     @Test
-    void a_read_stops_with_the_slot_that_fills_its_budget_in_whatever_order_they_were_written() throws Exception {
+    void a_read_stops_at_the_slot_that_fills_its_budget_regardless_of_write_order() throws Exception {
         batch(100, 7, 6, 5, 4, 3, 2, 1);
         assertThat(read(2, 7, 300)).isEqualTo(4);
         assertThat(slots()).containsExactly(4L, 3L, 2L);
@@ -42,7 +42,7 @@ class JournalReaderTest extends SmallSegments {
     }
 
     @Test
-    void a_slot_is_read_whole_however_small_the_budget_and_however_far_apart_its_records_are() throws Exception {
+    void a_read_returns_all_records_of_a_slot_even_if_they_are_far_apart_and_exceed_the_budget() throws Exception {
         write(1, 6);
         batch(3_000, 1);
         assertThat(read(1, 6, 1)).isEqualTo(1);
@@ -50,7 +50,7 @@ class JournalReaderTest extends SmallSegments {
     }
 
     @Test
-    void a_read_goes_on_over_slots_that_are_not_there() throws Exception {
+    void a_read_skips_missing_slots() throws Exception {
         batch(3_000, 1, 100);
         batch(3_000, 50);
         assertThat(read(10, 60, 1)).isEqualTo(50);
@@ -60,7 +60,7 @@ class JournalReaderTest extends SmallSegments {
     }
 
     @Test
-    void a_small_budget_reads_little_of_the_disk() throws Exception {
+    void a_read_with_a_small_budget_reads_few_bytes_from_the_disk() throws Exception {
         for (long down = 12; down > 0; down--) {
             batch(3_000, down);
         }
@@ -70,7 +70,7 @@ class JournalReaderTest extends SmallSegments {
     }
 
     @Test
-    void what_a_trim_leaves_of_large_segments_is_found_slot_by_slot() throws Exception {
+    void each_slot_that_remains_in_large_segments_after_a_trim_can_be_read() throws Exception {
         storage.close();
         disk = new MemoryDisk();
         storage = fresh().withSegmentBytes(160 * 1024);
@@ -93,7 +93,7 @@ class JournalReaderTest extends SmallSegments {
     }
 
     @Test
-    void what_the_start_found_lost_at_the_end_of_a_segment_is_told_to_each_reader() throws Exception {
+    void a_loss_found_at_startup_at_the_end_of_a_segment_is_reported_to_readers() throws Exception {
         write(1, 5);
         storage.close();
         String first = Places.segment(disk, 0);
@@ -106,7 +106,7 @@ class JournalReaderTest extends SmallSegments {
     }
 
     @Test
-    void a_reader_whose_only_file_is_cut_down_under_it_finds_nothing_and_no_damage() throws Exception {
+    void a_read_whose_only_file_is_trimmed_concurrently_returns_no_records_and_no_corruption() throws Exception {
         write(1, 5);
         almostFull();
         disk.beforeNextRead = () -> {
@@ -122,7 +122,7 @@ class JournalReaderTest extends SmallSegments {
     }
 
     @Test
-    void a_record_that_was_changed_without_the_key_is_named_by_its_place() throws Exception {
+    void a_record_that_was_modified_without_the_key_is_reported_with_its_offset() throws Exception {
         storage.close();
         disk = new MemoryDisk();
         storage = fresh().withKeys(new Keys("2026"));

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What is written to the journal when, and where a segment ends. */
+/** Tests when data is written to the journal, and where a segment ends. */
 class JournalTest {
     private final MemoryDisk disk = new MemoryDisk();
     private final FileStorage storage = Fixture.on(disk);
@@ -47,7 +47,7 @@ class JournalTest {
     }
 
     @Test
-    void what_was_appended_is_durable_after_a_pause_and_before_a_trim() throws Exception {
+    void appended_records_are_durable_after_idle_and_before_a_trim() throws Exception {
         Fixture.start(storage);
         Stored.of(1, 1, 10).appendTo(storage);
         storage.idle();
@@ -58,7 +58,7 @@ class JournalTest {
     }
 
     @Test
-    void much_between_two_syncs_makes_no_segment_larger() throws Exception {
+    void many_appends_between_two_syncs_do_not_enlarge_a_segment() throws Exception {
         Fixture.start(storage);
         for (int slot = 1; slot <= 10; slot++) {
             Stored.of(1, slot, 3_000).appendTo(storage);
@@ -68,10 +68,10 @@ class JournalTest {
         assertThat(durable()).hasSize(10);
     }
 
-    /** The sizes lie around the end of the first segment, and around that of one which is made for the record. */
+    /** The sizes are near the capacity of the first segment, and near that of a segment created for the record. */
     @ParameterizedTest
     @ValueSource(ints = {7_900, 7_930, 7_960, 7_990, 8_020, 12_130, 12_138, 12_146})
-    void neither_a_record_nor_the_mark_behind_it_goes_beyond_the_end_of_a_segment(int bytes) throws Exception {
+    void neither_a_record_nor_the_following_mark_exceeds_the_end_of_a_segment(int bytes) throws Exception {
         Keys keys = new Keys("2025");
         Stored record = Stored.of(1, 1, bytes);
         try (FileStorage writing = storage.withKeys(keys)) {
@@ -87,7 +87,7 @@ class JournalTest {
     }
 
     @Test
-    void a_batch_may_have_hundreds_of_groups_and_be_larger_than_any_before() throws Exception {
+    void a_batch_may_have_hundreds_of_groups_and_be_larger_than_all_earlier_batches() throws Exception {
         List<Stored> large = new ArrayList<>();
         for (int group = 1; group <= 200; group++) {
             large.add(Stored.of(group, 1, 100));
@@ -97,9 +97,9 @@ class JournalTest {
         assertThat(Fixture.contents(Fixture.written(batches, 320 * 1024))).isEqualTo(Fixture.flat(batches));
     }
 
-    /** The places are those of "Header of a batch" in docs/internals/storage.md. */
+    /** The offsets are from "Header of a batch" in docs/internals/storage.md. */
     @Test
-    void the_header_of_a_batch_says_how_long_its_body_is_and_how_many_records_follow() throws Exception {
+    void a_batch_header_contains_its_body_length_and_record_count() throws Exception {
         Fixture.start(storage);
         int at = SegmentHeader.BYTES + (int) storage.durablePosition();
         Stored.of(1, 1, 10).appendTo(storage);
@@ -111,7 +111,7 @@ class JournalTest {
     }
 
     @Test
-    void the_room_is_looked_at_when_a_segment_is_begun() throws Exception {
+    void free_space_is_checked_at_each_rotation() throws Exception {
         Fixture.start(storage);
         Stored.of(1, 1, 5_000).appendTo(storage);
         storage.sync();
@@ -121,7 +121,7 @@ class JournalTest {
     }
 
     @Test
-    void a_write_that_takes_nothing_fails_and_names_the_segment() throws Exception {
+    void a_write_of_zero_bytes_fails_with_the_name_of_the_segment() throws Exception {
         Fixture.start(storage);
         Stored.of(1, 1, 10).appendTo(storage);
         disk.writeBytesMax = 0;
@@ -132,7 +132,7 @@ class JournalTest {
     }
 
     @Test
-    void a_start_marks_in_the_manifest_what_it_has_found() throws Exception {
+    void a_start_records_the_recovered_position_in_the_manifest() throws Exception {
         Fixture.start(storage);
         Stored.of(1, 1, 10).appendTo(storage);
         storage.sync();
@@ -145,7 +145,7 @@ class JournalTest {
     }
 
     @Test
-    void many_groups_are_trimmed_at_once() throws Exception {
+    void several_groups_are_trimmed_in_one_call() throws Exception {
         Fixture.start(storage);
         assertThat(storage.trimsGroups()).isTrue();
         storage.trimGroups(List.of(new GroupTrim(1, 5, 0, 0), new GroupTrim(2, 7, 0, 0)), 0);
@@ -154,7 +154,7 @@ class JournalTest {
     }
 
     @Test
-    void what_cannot_be_appended_or_trimmed_is_refused_and_the_journal_goes_on() throws Exception {
+    void an_invalid_append_or_trim_is_rejected_and_the_journal_remains_usable() throws Exception {
         Fixture.start(storage);
         long beyond = storage.durablePosition() + 1;
         assertThatIllegalArgumentException()

@@ -15,11 +15,11 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A file of keys is read as people write it; and what is wrong with it is named, but never told. */
+/** Checks that a hand-written key file is parsed leniently, and that errors name the line but never reveal a key. */
 class KeyFileTest {
     private static final byte[] OLD = bytes(0xFB);
     private static final byte[] NEW = bytes(0x31);
-    private static final String OLD_TEXT = Base64.getEncoder().encodeToString(OLD); // has a plus and a slash
+    private static final String OLD_TEXT = Base64.getEncoder().encodeToString(OLD); // contains + and /
     private static final String NEW_TEXT = Base64.getEncoder().encodeToString(NEW);
 
     private Path file = Path.of("");
@@ -57,7 +57,7 @@ class KeyFileTest {
     }
 
     @Test
-    void a_line_that_is_added_is_found_without_a_restart() throws Exception {
+    void an_added_key_is_found_without_a_restart() throws Exception {
         write("2025 " + OLD_TEXT);
         assertThat(keys.current()).isEqualTo("2025");
         write("2025 " + OLD_TEXT, "2026 " + NEW_TEXT);
@@ -65,7 +65,7 @@ class KeyFileTest {
     }
 
     @Test
-    void a_file_is_read_as_editors_of_all_systems_write_it() throws Exception {
+    void a_byte_order_mark_crlf_comments_and_extra_whitespace_are_accepted() throws Exception {
         write(
                 "\uFEFF# keys of the storage\r",
                 "\r",
@@ -88,20 +88,20 @@ class KeyFileTest {
     }
 
     @Test
-    void base64_may_be_that_of_urls_and_without_an_end() throws Exception {
+    void url_safe_base64_without_padding_is_accepted() throws Exception {
         write("a " + Base64.getUrlEncoder().withoutPadding().encodeToString(OLD));
         assertThat(key("a")).isEqualTo(OLD);
     }
 
     @Test
-    void a_last_line_that_says_plain_ends_encryption_for_new_files() throws Exception {
+    void a_last_line_of_plain_disables_encryption_for_new_files() throws Exception {
         write("2025 " + OLD_TEXT, "Plain");
         assertThat(keys.current()).isNull();
         assertThat(key("2025")).isEqualTo(OLD);
     }
 
     @Test
-    void a_line_that_is_no_key_is_named_and_not_repeated() throws Exception {
+    void an_invalid_line_is_reported_by_its_number_without_its_content() throws Exception {
         for (String wrong : Arrays.asList(
                 "2026",
                 "2026 secret-word",
@@ -128,7 +128,7 @@ class KeyFileTest {
     }
 
     @Test
-    void a_file_that_is_missing_or_empty_or_no_text_is_named() throws Exception {
+    void a_missing_empty_unreadable_or_oversized_key_file_is_reported() throws Exception {
         assertThatThrownBy(keys::current).hasMessageContaining(file + ", the file with the keys, is not there");
         write("# nothing yet");
         assertThatThrownBy(keys::current).hasMessageContaining(file + " has no key");

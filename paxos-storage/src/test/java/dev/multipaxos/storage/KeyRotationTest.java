@@ -85,7 +85,7 @@ class KeyRotationTest {
     }
 
     @Test
-    void a_file_counts_until_it_is_deleted() throws Exception {
+    void a_file_with_an_old_key_is_counted_until_it_is_deleted() throws Exception {
         Queue<Runnable> background = new ArrayDeque<>();
         try (FileStorage storage = started(FileStorage.on(disk, background::add, disk.ids::nextLong)
                 .withSegmentBytes(Fixture.SEGMENT_BYTES)
@@ -102,7 +102,7 @@ class KeyRotationTest {
     }
 
     @Test
-    void a_snapshot_on_trial_stays_on_trial_when_it_is_rewritten() throws Exception {
+    void an_unverified_snapshot_stays_unverified_when_it_is_reencrypted() throws Exception {
         try (FileStorage storage = withKeys()) {
             SnapshotStore.Id counting = write(storage);
             SnapshotStore.Id onTrial = storage.snapshots().createOnTrial(1, 2).commit();

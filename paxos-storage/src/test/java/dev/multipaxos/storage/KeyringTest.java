@@ -18,7 +18,7 @@ import java.util.Queue;
 import javax.crypto.spec.SecretKeySpec;
 import org.junit.jupiter.api.Test;
 
-/** Which key a new file gets, and when the application is asked for it. */
+/** Tests which key a new file gets, and when the keyring requests keys from the application. */
 class KeyringTest {
     private final MemoryDisk disk = new MemoryDisk();
     private final Keys keys = new Keys("2025");
@@ -48,7 +48,7 @@ class KeyringTest {
     }
 
     @Test
-    void a_later_life_finds_the_key_of_a_file_and_takes_no_other_for_it() throws Exception {
+    void after_a_restart_the_key_of_a_file_is_found_and_a_different_key_is_rejected() throws Exception {
         keyring.choose();
         Encryption how = begin();
         assertThat(new Keyring(keys, "", Runnable::run).ofFile(how)).isEqualTo(keyring.ofFile(how));
@@ -58,7 +58,7 @@ class KeyringTest {
     }
 
     @Test
-    void no_life_goes_on_in_an_encrypted_segment_of_another() throws Exception {
+    void a_restart_never_appends_to_an_existing_encrypted_segment() throws Exception {
         for (int life = 1; life <= 2; life++) {
             try (FileStorage storage = Fixture.on(disk).withKeys(keys)) {
                 Fixture.start(storage);
@@ -81,7 +81,7 @@ class KeyringTest {
     }
 
     @Test
-    void an_application_that_has_not_answered_yet_is_not_asked_again() {
+    void no_second_key_request_is_made_while_one_is_pending() {
         for (int i = 0; i < 3; i++) {
             keyring.askAgain();
             assertThat(background).hasSize(1);
@@ -89,7 +89,7 @@ class KeyringTest {
     }
 
     @Test
-    void the_key_for_the_next_segment_is_asked_for_before_it_is_begun() throws Exception {
+    void the_key_for_the_next_segment_is_requested_before_the_rotation() throws Exception {
         try (FileStorage storage = FileStorage.on(disk, background::add, disk.ids::nextLong)
                 .withSegmentBytes(SEGMENT_BYTES)
                 .withKeys(keys)) {
@@ -106,7 +106,7 @@ class KeyringTest {
     }
 
     @Test
-    void the_longest_id_fits_into_a_header_twice() throws Exception {
+    void the_longest_key_id_fits_into_a_header_twice() throws Exception {
         Keys longest = new Keys("k".repeat(Encryption.ID_BYTES_MAX));
         for (int slot = 1; slot <= 3; slot++) {
             try (FileStorage storage = Fixture.on(disk).withKeys(longest)) {
@@ -118,7 +118,7 @@ class KeyringTest {
     }
 
     @Test
-    void a_key_that_is_too_short_or_cannot_be_had_is_refused_in_plain_words() {
+    void a_short_or_unavailable_key_is_rejected_with_a_clear_message() {
         keys.keys.put("2025", new SecretKeySpec(new byte[16], "AES"));
         assertThatThrownBy(keyring::choose).hasMessageContaining("key '2025' has 16 bytes, and must have 32");
         keys.trouble = new IOException("the vault does not answer");
@@ -126,7 +126,7 @@ class KeyringTest {
     }
 
     @Test
-    void a_snapshot_on_trial_needs_its_key_too_and_tools_are_told_which() throws Exception {
+    void an_unverified_snapshot_needs_its_key_and_inspection_reports_that_key() throws Exception {
         assertThat(Fixture.contents(disk)).isEmpty();
         try (FileStorage storage = Fixture.on(disk).withKeys(keys)) {
             storage.open(NODE, FOUNDING);

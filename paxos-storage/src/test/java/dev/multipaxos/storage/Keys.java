@@ -8,7 +8,7 @@ import javax.crypto.SecretKey;
 import javax.crypto.spec.SecretKeySpec;
 import org.jspecify.annotations.Nullable;
 
-/** Keys that a test changes. */
+/** A key source that a test can modify. */
 final class Keys implements StorageKeys {
     final Map<String, SecretKey> keys = new TreeMap<>();
 
@@ -16,9 +16,9 @@ final class Keys implements StorageKeys {
     String current;
 
     @Nullable
-    IOException trouble; // in place of every answer
+    IOException trouble; // if set, every call throws it
 
-    /** Has these keys, the last of which is for new files. */
+    /** Creates keys with the given ids. The last one is used for new files. */
     Keys(String... ids) {
         for (String id : ids) {
             add(id, id.hashCode());

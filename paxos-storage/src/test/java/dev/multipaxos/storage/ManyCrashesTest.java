@@ -16,12 +16,12 @@ import java.util.SplittableRandom;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** One life after the other ends at any operation: the process is killed, or the power fails, also while starting. */
+/** Ends each of many runs at a random operation, even during startup, by killing the process or by a power loss. */
 @Tag("long")
 class ManyCrashesTest {
 
     @Test
-    void what_was_synced_survives_any_row_of_crashes() throws Exception {
+    void synced_records_survive_any_sequence_of_crashes() throws Exception {
         for (long seed = 1; seed <= 150; seed++) {
             new History(seed).run(12);
         }
@@ -96,7 +96,7 @@ class ManyCrashesTest {
                 default -> {
                     byte[] body = new byte[random.nextInt(random.nextInt(30) == 0 ? 40_000 : 1500)];
                     if (random.nextInt(4) != 0) {
-                        random.nextBytes(body); // else zeros, which look like nothing
+                        random.nextBytes(body); // otherwise zeros, which resemble unused space
                     }
                     long slot = random.nextInt(4) == 0 ? 1 + random.nextLong(nextSlot) : nextSlot++;
                     Stored record = new Stored(1 + random.nextInt(3), 2, slot, slot, Bytes.wrap(body));
@@ -112,7 +112,7 @@ class ManyCrashesTest {
             position = storage.durablePosition();
         }
 
-        /** Nothing synced is left out, and what is found has its place in the order. */
+        /** Checks that a read returns all synced records, in the order in which they were appended. */
         private void readBack(FileStorage storage) throws StorageException {
             int group = 1 + random.nextInt(3);
             long from = 1 + random.nextLong(nextSlot);

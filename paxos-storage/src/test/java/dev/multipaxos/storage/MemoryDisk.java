@@ -16,7 +16,7 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** A directory in memory that knows what a power loss would leave of it, and fails when told to. */
+/** An in-memory directory that can simulate power losses and I/O failures. */
 final class MemoryDisk implements Disk {
     private static final int SECTOR_BYTES = 512;
 
@@ -25,7 +25,7 @@ final class MemoryDisk implements Disk {
         private static final long serialVersionUID = 1;
     }
 
-    /** What a power loss leaves of what was not forced. */
+    /** Which unsynced changes survive a power loss. */
     enum Survivors {
         EVERYTHING,
         NOTHING,
@@ -35,7 +35,7 @@ final class MemoryDisk implements Disk {
     private static final class Content {
         byte[] now = new byte[0];
         byte[] forced = new byte[0];
-        byte @Nullable [] clean; // what a force failed to write, and no later one will: its pages count as written
+        byte @Nullable [] clean; // data of a failed fsync; its pages are marked clean and never written
     }
 
     private Map<String, Content> names = new TreeMap<>();
@@ -43,7 +43,7 @@ final class MemoryDisk implements Disk {
     private final List<Consumer<Map<String, Content>>> unforced = new ArrayList<>();
     private boolean locked;
 
-    /** Draws ids, none twice, whatever is copied from whom. */
+    /** Generates random ids that are unique across all copies of this disk. */
     SplittableRandom ids = new SplittableRandom(1);
 
     int operations;
@@ -53,17 +53,17 @@ final class MemoryDisk implements Disk {
     int forcesFailFrom = Integer.MAX_VALUE;
     int forcesFailTo = Integer.MAX_VALUE;
     int writeBytesMax = Integer.MAX_VALUE;
-    long capacity = Long.MAX_VALUE; // bytes of all files
+    long capacity = Long.MAX_VALUE; // limit on the total size of all files
     long volume = Long.MAX_VALUE;
     int writes;
     int forces;
     int openFiles;
     long bytesRead;
     boolean readsPastCache = true;
-    String unreadable = ""; // a file
-    int unreadableAt; // a byte of it
-    String unopenable = ""; // a file
-    String unrenamable = ""; // a file
+    String unreadable = ""; // a file whose reads fail
+    int unreadableAt; // the offset at which they fail
+    String unopenable = ""; // a file that cannot be opened
+    String unrenamable = ""; // a file that cannot be renamed
     int segmentsMade;
     boolean deletesFail;
     boolean directorySyncsFail;
@@ -77,7 +77,7 @@ final class MemoryDisk implements Disk {
     @Nullable
     Runnable beforeNextForce;
 
-    /** And then it is not made. */
+    /** Runs before the next segment is created, and makes that creation fail. */
     @Nullable
     Runnable beforeNextSegment;
 
@@ -95,7 +95,7 @@ final class MemoryDisk implements Disk {
         unforced.add(change);
     }
 
-    /** {@return what is on the disk after a power loss at this moment} */
+    /** {@return the disk as a power loss at this moment would leave it} */
     synchronized MemoryDisk afterPowerLoss(Survivors survivors, SplittableRandom random) {
         MemoryDisk after = new MemoryDisk();
         after.ids = ids.split();
@@ -119,7 +119,7 @@ final class MemoryDisk implements Disk {
         return after;
     }
 
-    /** The process was killed, the machine goes on: nothing is lost, nothing more is durable. */
+    /** Simulates a killed process on a running machine: unsynced data is neither lost nor made durable. */
     synchronized void processEnds() {
         locked = false;
         powerFailsAt = Integer.MAX_VALUE;
@@ -137,7 +137,7 @@ final class MemoryDisk implements Disk {
         return bytes;
     }
 
-    /** {@return an equal disk of its own} */
+    /** {@return an independent copy of this disk} */
     synchronized MemoryDisk copy() {
         MemoryDisk copy = new MemoryDisk();
         copy.ids = ids.split();
@@ -145,7 +145,7 @@ final class MemoryDisk implements Disk {
         return copy;
     }
 
-    /** Puts a file there, durably. */
+    /** Creates or replaces a file durably. */
     synchronized void put(String name, byte[] bytes) {
         Content content = new Content();
         content.now = bytes;
@@ -159,7 +159,7 @@ final class MemoryDisk implements Disk {
         forcedNames.remove(name);
     }
 
-    /** {@return the bytes of a file themselves, to be changed} */
+    /** {@return the backing array of a file, which the caller may modify} */
     synchronized byte[] bytes(String name) {
         return content(names, name).now;
     }
@@ -167,7 +167,7 @@ final class MemoryDisk implements Disk {
     private static Content content(Map<String, Content> names, String name) {
         Content content = names.get(name);
         if (content == null) {
-            throw new IllegalArgumentException(name + " is not there: " + names.keySet());
+            throw new IllegalArgumentException(name + " not found in " + names.keySet());
         }
         return content;
     }
@@ -176,7 +176,7 @@ final class MemoryDisk implements Disk {
         return names.keySet().stream().filter(Segment::isName).toList();
     }
 
-    /** {@return those that no records were ever written to under this name, and no header that says where they belong} */
+    /** {@return the spare segments: those with no records under their current name and no position in their header} */
     synchronized List<String> spares() {
         return journals().stream()
                 .filter(name -> {
@@ -229,7 +229,7 @@ final class MemoryDisk implements Disk {
         return new MemoryFile(name, content, writable);
     }
 
-    /** What is on the disk, once the pages that count as changed are written. */
+    /** Reads the data that is on the disk after all dirty pages have been written. */
     @Override
     public synchronized @Nullable DiskFile openPastCache(String name) throws IOException {
         step();
@@ -302,7 +302,7 @@ final class MemoryDisk implements Disk {
         return volume;
     }
 
-    /** {@return the bytes of all files} */
+    /** {@return the total size of all files} */
     synchronized long used() {
         return names.values().stream().mapToLong(file -> file.now.length).sum();
     }
@@ -426,7 +426,7 @@ final class MemoryDisk implements Disk {
             }
         }
 
-        /** Only what was changed since the force that failed. */
+        /** {@return the disk content after writing only the sectors that changed since the failed fsync} */
         private static byte[] written(Content content, byte[] clean) {
             byte[] bytes = Arrays.copyOf(content.forced, content.now.length);
             for (int at = 0; at < bytes.length; at += SECTOR_BYTES) {

@@ -19,13 +19,12 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Two texts that were encrypted with the same key and the same nonce can be read by whoever has both. Here directories
- * are killed, lose power, are copied, and all of them go on: whatever they write, no file's key meets a number twice
- * with other bytes.
+ * Checks that no file key is used twice with the same nonce for different bytes, which would reveal both plaintexts.
+ * The test kills storages, cuts their power and copies their directories, and continues writing to all copies.
  */
 class NoncesTest {
 
-    /** What was encrypted with which key and number: of a record its place in the journal, of a snapshot its chunk. */
+    /** The ciphertexts by salt and nonce. The nonce is the journal position of a record, or the index of a chunk. */
     private final Map<List<Object>, Bytes> seen = new HashMap<>();
 
     private final Keys keys = new Keys("2025", "2026");
@@ -34,7 +33,7 @@ class NoncesTest {
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3})
     @Tag("long")
-    void no_file_meets_a_nonce_twice(long seed) throws Exception {
+    void a_nonce_is_never_reused_for_different_content(long seed) throws Exception {
         SplittableRandom random = new SplittableRandom(seed);
         List<MemoryDisk> disks = new ArrayList<>(List.of(new MemoryDisk()));
         int again = 0;
@@ -46,16 +45,18 @@ class NoncesTest {
             MemoryDisk next =
                     random.nextBoolean() ? disk.copy() : disk.afterPowerLoss(MemoryDisk.Survivors.ANYTHING, random);
             if (disks.size() < 4) {
-                disks.add(next); // both go on from here
+                disks.add(next); // both disks stay in use
             } else {
                 disks.set(which, next);
             }
         }
         assertThat(seen.size()).isGreaterThan(200);
-        assertThat(again).as("the same, in another place or directory").isPositive();
+        assertThat(again).as("ciphertexts that were seen more than once").isPositive();
     }
 
-    /** Sometimes ended in good order, mostly killed; the journal is trimmed, and its files are used again. */
+    /**
+     * Runs a storage that may trim its journal and reuse files. Most runs are killed; the others are closed cleanly.
+     */
     private void live(MemoryDisk disk, SplittableRandom random) throws StorageException {
         keys.current = random.nextInt(5) == 0 ? null : random.nextBoolean() ? "2025" : "2026";
         FileStorage storage = Fixture.on(disk).withKeys(keys);
@@ -78,7 +79,7 @@ class NoncesTest {
         }
     }
 
-    /** {@return how much of it was seen before} */
+    /** {@return the number of ciphertexts on the disk that were seen before} */
     private int look(MemoryDisk disk) throws IOException {
         int again = 0;
         for (String name : disk.list()) {
@@ -123,9 +124,7 @@ class NoncesTest {
         byte[] bytes = disk.bytes(name.file());
         SnapshotLayout layout = new SnapshotLayout(cluster, name, Keyring.NONE, how);
         int again = 0;
-        for (int chunk = 0;
-                layout.place(chunk) < bytes.length;
-                chunk++) { // the last one is the trailer, or has it behind it
+        for (int chunk = 0; layout.place(chunk) < bytes.length; chunk++) { // the last chunk includes the trailer
             int end = (int) Math.min(bytes.length, layout.place(chunk + 1L));
             again += note(how, chunk, Arrays.copyOfRange(bytes, (int) layout.place(chunk), end));
         }

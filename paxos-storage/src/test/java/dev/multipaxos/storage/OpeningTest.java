@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A storage before its first record: its settings, its formatting, and what it says of its directory. */
+/** Tests a storage before its first record: settings, formatting, and errors about its directory. */
 class OpeningTest {
     private final MemoryDisk disk = new MemoryDisk();
     private final FileStorage storage = Fixture.on(disk);
@@ -35,7 +35,7 @@ class OpeningTest {
     }
 
     @Test
-    void a_directory_that_was_formatted_outlives_a_loss_of_power() throws Exception {
+    void a_formatted_directory_survives_a_power_loss() throws Exception {
         long id = storage.open(NODE, FOUNDING).storageId();
         try (FileStorage next = afterPowerLoss()) {
             assertThat(next.node()).isEqualTo(NODE);
@@ -45,7 +45,7 @@ class OpeningTest {
     }
 
     @Test
-    void formatting_that_ended_just_before_the_identity_is_done_again() throws Exception {
+    void formatting_that_crashed_before_writing_the_identity_is_repeated() throws Exception {
         List<MemoryDisk> left = new ArrayList<>();
         Runnable beforeTheIdentity = () -> left.add(disk.copy());
         disk.beforeNextRename = () -> disk.beforeNextRename = beforeTheIdentity;
@@ -55,7 +55,7 @@ class OpeningTest {
     }
 
     @Test
-    void what_is_required_outlives_a_loss_of_power() throws Exception {
+    void required_feature_levels_survive_a_power_loss() throws Exception {
         Fixture.start(storage);
         storage.require(Bytes.utf8("level 2"));
         try (FileStorage next = afterPowerLoss()) {
@@ -65,15 +65,15 @@ class OpeningTest {
     }
 
     @Test
-    void an_open_that_is_refused_names_the_directory_and_lets_it_go() throws Exception {
+    void a_refused_open_names_the_directory_and_releases_the_lock() throws Exception {
         assertThat(Fixture.contents(disk)).isEmpty();
         assertThatThrownBy(() -> storage.open(NODE + 1, FOUNDING)).hasMessageContaining("memory/ belongs to node");
         assertThat(FileStorage.isInUse(disk)).isFalse();
     }
 
-    /** A start leaves an encrypted segment of another life, also if that is empty. */
+    /** A start always rotates away from an encrypted segment of an earlier run, even if that segment is empty. */
     @Test
-    void an_old_manifest_is_noticed_though_the_segment_that_it_lacks_begins_where_its_own_does() throws Exception {
+    void a_stale_manifest_is_detected_even_if_the_omitted_segment_starts_at_the_same_position() throws Exception {
         Keys keys = new Keys("2025");
         try (FileStorage first = storage.withKeys(keys)) {
             first.open(NODE, FOUNDING);
@@ -90,14 +90,14 @@ class OpeningTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void it_says_whether_the_journal_was_read_past_the_page_cache(boolean past) throws Exception {
+    void a_storage_reports_whether_the_journal_was_read_with_direct_io(boolean past) throws Exception {
         disk.readsPastCache = past;
         Fixture.start(storage);
         assertThat(storage.readsPastCache()).isEqualTo(past);
     }
 
     @Test
-    void a_call_out_of_order_says_what_is_wrong() throws Exception {
+    void a_call_in_the_wrong_state_fails_with_a_clear_message() throws Exception {
         assertThatIllegalStateException()
                 .isThrownBy(() -> Fixture.replay(storage))
                 .withMessage("not opened");
@@ -109,7 +109,7 @@ class OpeningTest {
     }
 
     @Test
-    void settings_are_taken_up_to_their_limits_and_no_further() {
+    void settings_are_accepted_up_to_their_limits_and_rejected_beyond_them() {
         int largest = FileStorage.SEGMENT_BYTES_MAX;
         Duration day = Duration.ofDays(1);
         assertThat(storage.withSegmentBytes(largest).withScrub(0, day).takesTwoThreads())
@@ -121,7 +121,7 @@ class OpeningTest {
     }
 
     @Test
-    void tools_are_told_whether_a_directory_is_that_of_a_storage() throws Exception {
+    void inspect_returns_whether_a_directory_contains_a_storage() throws Exception {
         DirectoryVisitor visitor = (file, offset, what) -> {};
         assertThat(FileStorage.inspect(disk, visitor)).isFalse();
         assertThat(FileStorage.inspect(disk, new Keys(), visitor)).isFalse();

@@ -8,7 +8,7 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.Arrays;
 
-/** Where things are in the files of a journal, for tests that damage them. */
+/** Locates and corrupts parts of journal files. */
 final class Places {
     private Places() {}
 
@@ -16,7 +16,7 @@ final class Places {
         return Manifest.decode(new CopiedFile(disk, Manifest.FILE, Manifest.MAGIC, Manifest.FORMAT).read());
     }
 
-    /** {@return the name of a segment, the oldest being 0} */
+    /** {@return the name of a segment; number 0 is the oldest} */
     static String segment(MemoryDisk disk, int number) throws IOException {
         return Segment.name(manifest(disk).segments().get(number));
     }
@@ -27,7 +27,7 @@ final class Places {
         }
     }
 
-    /** {@return where a batch begins, the first of its segment being 0; behind the last one, where that ends} */
+    /** {@return the offset of a batch in its segment, counting from 0; one past the last batch gives the end offset} */
     static int batch(MemoryDisk disk, String segment, int number) {
         int at = SegmentHeader.BYTES;
         for (int i = 0; i < number; i++) {
@@ -36,18 +36,18 @@ final class Places {
         return at;
     }
 
-    /** {@return where the first record behind the header of a batch begins} */
+    /** {@return the offset of the first record after the header of a batch} */
     static int record(MemoryDisk disk, String segment, int batch) {
         int at = batch(disk, segment, batch);
         return at + fields(disk, segment).getInt(at);
     }
 
-    /** Flips a bit of the record, or header of a batch, that begins at a place. */
+    /** Flips a bit in the record or batch header that begins at an offset. */
     static void damage(MemoryDisk disk, String segment, int place) {
         disk.bytes(segment)[place + RecordLayout.BODY] ^= 1;
     }
 
-    /** Flips a bit of the first record of a batch, and makes its CRC right again. */
+    /** Flips a bit in the first record of a batch, and recomputes the CRC of that record. */
     static void forge(MemoryDisk disk, String segment, int batch) throws IOException {
         int at = record(disk, segment, batch);
         damage(disk, segment, at);
@@ -60,7 +60,7 @@ final class Places {
         bytes.clear().putInt(at + length - RecordLayout.CRC_BYTES, crc);
     }
 
-    /** Gives a segment a header that is whole, and says something else of the segment before it. */
+    /** Rewrites the header of a segment with a valid checksum but a different description of the previous segment. */
     static void mislead(MemoryDisk disk, String segment, long previousSegment, int previousCrc) throws IOException {
         SegmentHeader was = header(disk, segment);
         SegmentHeader header = new SegmentHeader(

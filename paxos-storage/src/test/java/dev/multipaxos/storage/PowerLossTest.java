@@ -13,12 +13,12 @@ import java.util.SplittableRandom;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** The power fails at every operation, and leaves everything, nothing or any part of what was not forced. */
+/** Cuts the power at every operation. All, none or a random part of the unsynced data survives. */
 @Tag("long")
 class PowerLossTest {
 
     @Test
-    void formatting_is_finished_or_done_again_wherever_the_power_failed() throws Exception {
+    void formatting_is_completed_or_repeated_after_a_power_loss_at_any_operation() throws Exception {
         MemoryDisk whole = new MemoryDisk();
         Fixture.contents(whole);
         for (int at = 0; at < whole.operations; at++) {
@@ -41,7 +41,7 @@ class PowerLossTest {
     }
 
     @Test
-    void everything_acknowledged_is_there_wherever_the_power_failed() throws Exception {
+    void acknowledged_records_survive_a_power_loss_at_any_operation() throws Exception {
         MemoryDisk whole = new MemoryDisk();
         new Workload(40).run(whole);
         for (int at = 0; at < whole.operations; at++) {
@@ -60,7 +60,7 @@ class PowerLossTest {
     }
 
     @Test
-    void power_may_fail_again_while_a_tail_is_cut() throws Exception {
+    void synced_records_survive_a_second_power_loss_while_a_torn_tail_is_truncated() throws Exception {
         Workload workload = new Workload(10);
         MemoryDisk disk = new MemoryDisk();
         workload.run(disk);
@@ -92,9 +92,9 @@ class PowerLossTest {
         }
     }
 
-    /** As Linux does it: what a force failed to write stays in the page cache, and later forces pass over it. */
+    /** As on Linux, the data of a failed fsync stays in the page cache, and later fsyncs skip it. */
     @Test
-    void what_only_the_page_cache_has_is_not_relied_on() throws Exception {
+    void data_that_exists_only_in_the_page_cache_is_not_recovered() throws Exception {
         for (int bytes : new int[] {30, 3000, 7000}) {
             Stored first = Stored.of(1, 1, 100);
             MemoryDisk disk = afterAFailedForce(first, Stored.of(1, 2, bytes));
@@ -111,9 +111,9 @@ class PowerLossTest {
         }
     }
 
-    /** Then the cache has to be believed; but what it shows is written anew, to another place, before anyone relies on it. */
+    /** Recovery has to trust the page cache, but copies the recovered tail to another file before relying on it. */
     @Test
-    void where_the_cache_cannot_be_passed_what_it_shows_is_made_durable() throws Exception {
+    void without_direct_reads_data_found_in_the_page_cache_is_made_durable() throws Exception {
         Stored first = Stored.of(1, 1, 100);
         Stored second = Stored.of(1, 2, 3000);
         MemoryDisk disk = afterAFailedForce(first, second);
@@ -143,7 +143,7 @@ class PowerLossTest {
     }
 
     @Test
-    void a_start_moves_what_no_mark_covers_and_nothing_else() throws Exception {
+    void a_start_copies_only_the_records_that_no_mark_covers() throws Exception {
         Stored first = Stored.of(1, 1, 100);
         Stored second = Stored.of(2, 1, 300);
         MemoryDisk disk = Fixture.written(List.of(List.of(first), List.of(second)));
@@ -154,16 +154,18 @@ class PowerLossTest {
             position = storage.durablePosition();
         }
         assertThat(disk.journals()).hasSize(2).contains(segment);
-        assertThat(disk.bytes(segment)).as("the space behind is given back").hasSizeLessThan(Fixture.SEGMENT_BYTES);
-        long begun = RecordLayout.headerLength(0); // the empty batch of this life
-        try (FileStorage storage = Fixture.on(disk)) { // it has its mark now
+        assertThat(disk.bytes(segment))
+                .as("the space after the last record is released")
+                .hasSizeLessThan(Fixture.SEGMENT_BYTES);
+        long begun = RecordLayout.headerLength(0); // the empty batch that begins each run
+        try (FileStorage storage = Fixture.on(disk)) { // a mark now covers all records
             assertThat(Fixture.start(storage)).containsExactly(first, second);
             assertThat(storage.durablePosition()).isEqualTo(position + begun);
         }
         assertThat(disk.journals()).hasSize(2);
     }
 
-    /** Appends, syncs, rotates, idles and starts again, until it is done or the power fails. */
+    /** Appends, syncs, rotates, idles and restarts, until it has finished or the power fails. */
     private static final class Workload {
         private final List<Stored> appended = new ArrayList<>();
         private final int records;

@@ -32,7 +32,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The same on files of the operating system, with its threads. */
+/** Tests the storage with real files and real background threads. */
 class RealDiskTest {
     @TempDir
     Path temp;
@@ -42,7 +42,7 @@ class RealDiskTest {
     }
 
     @Test
-    void nothing_is_touched_before_open() {
+    void no_file_is_created_before_open() {
         Path directory = temp.resolve("a").resolve("b");
         storage(directory).close();
         assertThat(directory).doesNotExist();
@@ -50,7 +50,7 @@ class RealDiskTest {
 
     @Tag("long")
     @Test
-    void a_journal_over_many_segments_comes_back() throws Exception {
+    void a_journal_with_many_segments_is_recovered() throws Exception {
         Path directory = temp.resolve("a").resolve("b");
         List<Stored> written = new ArrayList<>();
         for (int boot = 1; boot <= 3; boot++) {
@@ -75,12 +75,12 @@ class RealDiskTest {
     }
 
     @Test
-    void a_file_is_read_past_the_page_cache_from_any_place_on() throws Exception {
+    void a_direct_read_works_from_any_offset() throws Exception {
         byte[] bytes = new byte[3 * 1024 * 1024 + 1234];
         new SplittableRandom(1).nextBytes(bytes);
         Files.write(temp.resolve("file"), bytes);
         DiskFile opened = new FileSystemDisk(temp).openPastCache("file");
-        Assumptions.assumeTrue(opened != null, "the file system does not read past its cache");
+        Assumptions.assumeTrue(opened != null, "the file system does not support direct reads");
         try (DiskFile file = Objects.requireNonNull(opened)) {
             assertThat(file.size()).isEqualTo(bytes.length);
             for (int at : new int[] {0, 1, 4095, 4096, 1024 * 1024 + 7, bytes.length - 1}) {
@@ -115,7 +115,7 @@ class RealDiskTest {
     }
 
     @Test
-    void another_process_that_holds_the_lock_is_noticed() throws Exception {
+    void open_is_refused_while_another_process_holds_the_lock() throws Exception {
         Process other = holder();
         try {
             assertThat(other.getInputStream().read()).isEqualTo('!');
@@ -128,7 +128,7 @@ class RealDiskTest {
         }
     }
 
-    /** {@return whether this process has the file open; false where the system does not tell} */
+    /** {@return whether this process has the file open; false on systems without {@code /proc}} */
     private static boolean isOpenHere(Path file) throws IOException {
         File[] descriptors = new File("/proc/self/fd").listFiles();
         for (File descriptor : descriptors == null ? new File[0] : descriptors) {
@@ -182,7 +182,7 @@ class RealDiskTest {
     }
 
     @Test
-    void a_directory_is_the_same_by_a_symbolic_link_and_by_another_spelling() throws Exception {
+    void the_lock_also_applies_through_a_symbolic_link_or_an_equivalent_path() throws Exception {
         Path directory = Files.createDirectory(temp.resolve("node"));
         Path link = Files.createSymbolicLink(temp.resolve("link"), directory);
         try (FileStorage first = storage(link)) {
@@ -215,7 +215,7 @@ class RealDiskTest {
                 .start();
     }
 
-    /** Locks a file if it can, says so, and waits to be killed. */
+    /** Tries to lock a file, prints the result, and waits to be killed. */
     static final class Holder {
         private Holder() {}
 
@@ -296,7 +296,7 @@ class RealDiskTest {
             for (int slot = 1; slot <= 150; slot++) {
                 Stored.of(1, slot, 1000).appendTo(storage);
             }
-            storage.sync(); // more than half of the segment: a spare is being made
+            storage.sync(); // the segment is over half full, so a spare is being created
         }
         assertThat(Thread.getAllStackTraces().keySet())
                 .noneMatch(thread -> thread.getName().startsWith("paxos-storage-"));

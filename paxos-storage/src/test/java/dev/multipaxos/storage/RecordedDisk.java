@@ -14,12 +14,12 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** A directory in memory that writes down everything that changes it, in order, for {@link CrashStates}. */
+/** An in-memory directory that records all changes in order, for {@link CrashStates}. */
 final class RecordedDisk implements Disk {
 
-    /** A file, whatever its name is. */
+    /** The content of a file, independent of its name. */
     static final class Content {
-        final byte[] first; // before the recording began
+        final byte[] first; // the content when the recording began
         private byte[] now;
 
         Content(byte[] bytes) {
@@ -28,10 +28,10 @@ final class RecordedDisk implements Disk {
         }
     }
 
-    /** What the storage did. */
+    /** A disk operation of the storage. */
     sealed interface Operation {}
 
-    /** An operation on names: not durable before the next {@link SyncDirectory}. */
+    /** An operation on file names. It is not durable until the next {@link SyncDirectory}. */
     sealed interface NameChange extends Operation {
         void apply(Map<String, Content> names);
     }
@@ -88,7 +88,7 @@ final class RecordedDisk implements Disk {
         firstNames = Map.copyOf(names);
     }
 
-    /** {@return what was there before the first operation} */
+    /** {@return the files that existed before the first operation} */
     Map<String, Content> firstNames() {
         return firstNames;
     }
@@ -97,24 +97,24 @@ final class RecordedDisk implements Disk {
         return operations;
     }
 
-    /** {@return what is there now} */
+    /** {@return copies of the current files} */
     SortedMap<String, byte[]> files() {
         SortedMap<String, byte[]> files = new TreeMap<>();
         names.forEach((name, content) -> files.put(name, content.now.clone()));
         return files;
     }
 
-    /** From now on no more bytes than so many fit. */
+    /** Limits the total size of all files. */
     void limit(long bytes) {
         capacity = bytes;
     }
 
-    /** {@return the bytes of all files} */
+    /** {@return the total size of all files} */
     long used() {
         return names.values().stream().mapToLong(content -> content.now.length).sum();
     }
 
-    /** From now on operations of one kind do nothing, and say that they did. */
+    /** Stops recording operations of one kind, so that they succeed but have no durable effect. */
     void leaveOut(Class<? extends Operation> kind) {
         leftOut = kind;
     }
@@ -125,7 +125,7 @@ final class RecordedDisk implements Disk {
         }
     }
 
-    /** The process that used it is gone. */
+    /** Releases the lock, as the exit of the process would. */
     void processEnds() {
         locked = false;
     }

@@ -22,7 +22,7 @@ import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** What the end of the journal is, and what is damage. */
+/** Tests how recovery distinguishes the end of the journal from corruption. */
 class RecoveryTest {
     private static final List<List<Stored>> BATCHES = List.of(
             List.of(Stored.of(1, 1, 40)),
@@ -30,12 +30,12 @@ class RecoveryTest {
             List.of(Stored.of(1, 3, 100)),
             List.of(Stored.of(1, 4, 60), Stored.of(3, 1, 0), Stored.of(1, 5, 90)));
 
-    /** Behind the empty batch with which a life begins: of that nothing can be lost. */
+    /** The offset after the empty batch that begins each run. That batch has no records to lose. */
     private static final int FIRST_RECORDS = SegmentHeader.BYTES + (int) RecordLayout.headerLength(0);
 
     private static final List<Stored> SYNCED = Fixture.flat(BATCHES.subList(0, 3));
 
-    /** {@return where the last batch begins, and where it ends} */
+    /** {@return the start and end offsets of the last batch} */
     private static int[] lastBatch() throws StorageException {
         int start = endOfData(only(Fixture.written(BATCHES.subList(0, 3))));
         return new int[] {start, endOfData(only(Fixture.written(BATCHES)))};
@@ -54,10 +54,12 @@ class RecoveryTest {
         return disk.bytes(disk.journals().get(0));
     }
 
-    /** A segment has its whole size, durably, before it is used: a shorter one has lost something, perhaps with its marks. */
+    /**
+     * A segment's full size is durable before it is used, so a shorter file has lost data, possibly including marks.
+     */
     @Tag("long")
     @Test
-    void a_file_that_is_shorter_than_it_was_made_is_damage_wherever_it_ends() throws Exception {
+    void a_segment_truncated_at_any_length_is_corruption() throws Exception {
         int end = lastBatch()[1];
         for (int size = 0; size < Fixture.SEGMENT_BYTES; size += size < SegmentHeader.BYTES || size > end ? 64 : 1) {
             MemoryDisk disk = Fixture.written(BATCHES);
@@ -72,7 +74,7 @@ class RecoveryTest {
 
     @Tag("long")
     @Test
-    void a_torn_tail_is_cut_wherever_zeros_begin() throws Exception {
+    void a_torn_tail_of_zeros_is_discarded_at_any_offset() throws Exception {
         int[] last = lastBatch();
         for (int at = last[0]; at < last[1]; at++) {
             MemoryDisk disk = Fixture.written(BATCHES);
@@ -94,7 +96,7 @@ class RecoveryTest {
 
     @Tag("long")
     @Test
-    void a_torn_tail_is_cut_wherever_garbage_begins() throws Exception {
+    void a_torn_tail_of_garbage_is_discarded_at_any_offset() throws Exception {
         int[] last = lastBatch();
         for (int at = last[0]; at < last[1]; at++) {
             MemoryDisk disk = Fixture.written(BATCHES);
@@ -108,7 +110,7 @@ class RecoveryTest {
     }
 
     @Test
-    void a_torn_tail_is_cut_whichever_sector_was_not_written() throws Exception {
+    void a_torn_tail_with_any_unwritten_sector_is_discarded() throws Exception {
         List<List<Stored>> batches = List.of(List.of(Stored.of(1, 1, 10)), List.of(Stored.of(1, 2, 4000)));
         int start = endOfData(only(Fixture.written(batches.subList(0, 1))));
         int end = endOfData(only(Fixture.written(batches)));
@@ -133,11 +135,11 @@ class RecoveryTest {
 
     @Tag("long")
     @Test
-    void one_flipped_bit_below_the_mark_is_damage_and_named() throws Exception {
+    void a_flipped_bit_below_the_mark_is_reported_as_corruption_with_its_location() throws Exception {
         int[] last = lastBatch();
         MemoryDisk marked = Fixture.written(BATCHES);
         String first = marked.journals().get(0);
-        Fixture.contents(marked); // every start leaves a mark, behind the last batch, which it has copied
+        Fixture.contents(marked); // the start copies the last batch and writes a mark after it
         assertThat(marked.journals()).hasSize(2);
         for (String name : marked.journals()) {
             int end = name.equals(first) ? last[0] : SegmentHeader.BYTES + last[1] - last[0];
@@ -145,10 +147,10 @@ class RecoveryTest {
         }
     }
 
-    /** What it said of groups is nothing, and the boot count is in the manifest: whatever is behind it, it is not missed. */
+    /** The batch describes no groups and the boot count is also in the manifest, so no information is lost. */
     @Tag("long")
     @Test
-    void the_empty_batch_with_which_a_life_begins_is_no_loss() throws Exception {
+    void corruption_of_the_empty_batch_of_the_first_run_loses_no_records() throws Exception {
         MemoryDisk begun = new MemoryDisk();
         assertThat(Fixture.contents(begun)).isEmpty();
         MemoryDisk started = begun.copy();
@@ -164,10 +166,10 @@ class RecoveryTest {
         }
     }
 
-    /** And where a life begins behind others: what those have written is there. */
+    /** The records of the earlier runs must still be recovered. */
     @Tag("long")
     @Test
-    void the_empty_batch_of_a_later_life_is_no_loss() throws Exception {
+    void corruption_of_the_empty_batch_of_a_later_run_loses_no_records() throws Exception {
         MemoryDisk disk = Fixture.written(BATCHES);
         String first = disk.journals().get(0);
         Fixture.contents(disk); // copies the last batch
@@ -197,7 +199,7 @@ class RecoveryTest {
     }
 
     @Test
-    void an_idle_mark_makes_damage_of_what_would_be_a_torn_tail() throws Exception {
+    void a_bad_last_batch_is_corruption_and_not_a_torn_tail_once_an_idle_mark_covers_it() throws Exception {
         MemoryDisk disk = new MemoryDisk();
         try (FileStorage storage = on(disk)) {
             start(storage);
@@ -208,7 +210,7 @@ class RecoveryTest {
         long end = FIRST_RECORDS + RecordLayout.headerLength(1) + RecordLayout.length(100);
         for (int at = FIRST_RECORDS; at < end; at++) {
             MemoryDisk damaged = disk.copy();
-            only(damaged)[at] ^= 4; // the mark of the batch behind it is the only one
+            only(damaged)[at] ^= 4; // only the mark of the following batch covers this byte
             StorageException damage = refusal(() -> Fixture.contents(damaged));
             assertThat(damage).as("byte %d", at).isNotNull();
             assertThat(damage.code()).isEqualTo(Code.DAMAGED);
@@ -216,10 +218,10 @@ class RecoveryTest {
     }
 
     @Test
-    void a_file_that_is_shorter_than_the_mark_is_damage() throws Exception {
+    void a_segment_that_ends_before_the_mark_is_corruption() throws Exception {
         MemoryDisk disk = Fixture.written(BATCHES);
         Fixture.contents(disk);
-        Fixture.contents(disk); // now the manifest knows the mark, too
+        Fixture.contents(disk); // now the manifest also contains the mark
         String name = disk.journals().get(0);
         disk.put(name, Arrays.copyOf(disk.bytes(name), SegmentHeader.BYTES + 100));
         StorageException damage = refusal(() -> Fixture.contents(disk));
@@ -234,7 +236,7 @@ class RecoveryTest {
     }
 
     @Test
-    void one_flipped_bit_in_a_segment_that_was_left_is_damage() throws Exception {
+    void a_flipped_bit_in_a_sealed_segment_is_corruption() throws Exception {
         MemoryDisk many = rotated();
         SplittableRandom random = new SplittableRandom(5);
         List<String> left = many.journals();
@@ -256,7 +258,7 @@ class RecoveryTest {
         assertThat(damaged).isGreaterThan(50);
     }
 
-    /** The last segment, where a torn tail is possible, and a spare. */
+    /** {@return whether the file is the last segment, which may have a torn tail, or a spare} */
     private static boolean isUnused(byte[] bytes) {
         return endOfData(bytes) < bytes.length - 2000;
     }
@@ -272,7 +274,7 @@ class RecoveryTest {
     }
 
     @Test
-    void one_damaged_copy_of_a_segment_header_does_no_harm_and_two_are_damage() throws Exception {
+    void one_corrupt_copy_of_a_segment_header_is_tolerated_but_two_are_not() throws Exception {
         MemoryDisk disk = rotated();
         List<Stored> all = Fixture.contents(disk);
         String name = disk.journals().get(1);
@@ -285,7 +287,7 @@ class RecoveryTest {
     }
 
     @Test
-    void a_missing_segment_is_named_whichever_it_is() throws Exception {
+    void any_missing_segment_is_reported_by_name() throws Exception {
         MemoryDisk many = rotated();
         Fixture.contents(many);
         for (String name : many.journals()) {
@@ -298,7 +300,7 @@ class RecoveryTest {
     }
 
     @Test
-    void swapped_segments_are_damage() throws Exception {
+    void swapped_segments_are_corruption() throws Exception {
         MemoryDisk disk = rotated();
         Fixture.contents(disk);
         String one = disk.journals().get(0);
@@ -310,7 +312,7 @@ class RecoveryTest {
     }
 
     @Test
-    void records_that_changed_places_are_damage() throws Exception {
+    void a_record_at_the_wrong_offset_is_corruption() throws Exception {
         List<List<Stored>> equal =
                 List.of(List.of(Stored.of(1, 1, 40)), List.of(Stored.of(1, 2, 40)), List.of(Stored.of(1, 3, 40)));
         MemoryDisk disk = Fixture.written(equal);
@@ -324,7 +326,7 @@ class RecoveryTest {
     }
 
     @Test
-    void an_old_manifest_is_not_taken_for_the_truth() throws Exception {
+    void a_stale_manifest_fails_the_start() throws Exception {
         MemoryDisk disk = Fixture.written(BATCHES);
         byte[] old = disk.bytes(Manifest.FILE).clone();
         try (FileStorage storage = on(disk)) {
@@ -340,9 +342,9 @@ class RecoveryTest {
         assertThat(damage).hasMessageContaining(Manifest.FILE);
     }
 
-    // ---- for a visitor that takes damage ----
+    // ---- with a visitor that tolerates corruption ----
 
-    /** Where batches begin in the only segment, and behind the last one. */
+    /** {@return the start offset of each batch in the only segment, and the end offset of the last batch} */
     private static List<Integer> borders(List<List<Stored>> batches) throws StorageException {
         List<Integer> borders = new ArrayList<>(List.of(FIRST_RECORDS));
         for (int i = 1; i <= batches.size(); i++) {
@@ -358,7 +360,7 @@ class RecoveryTest {
     }
 
     @Test
-    void a_damaged_record_takes_the_rest_of_its_batch_and_the_header_says_what_that_was() throws Exception {
+    void a_corrupt_record_loses_the_rest_of_its_batch_and_the_header_identifies_the_lost_slots() throws Exception {
         MemoryDisk disk = Fixture.written(BATCHES);
         int second = borders(BATCHES).get(1);
         only(disk)[second + (int) RecordLayout.headerLength(3) + 50] ^= 1; // in the first of its two records
@@ -371,7 +373,7 @@ class RecoveryTest {
     }
 
     @Test
-    void what_a_lost_batch_header_said_the_next_one_repeats() throws Exception {
+    void the_slots_of_a_batch_with_a_corrupt_header_are_known_from_the_next_header() throws Exception {
         MemoryDisk disk = Fixture.written(BATCHES);
         only(disk)[borders(BATCHES).get(1) + 30] ^= 1;
         Fixture.Patient patient = patiently(disk);
@@ -381,7 +383,7 @@ class RecoveryTest {
     }
 
     @Test
-    void damage_in_several_places_is_reported_in_its_order_and_the_journal_goes_on() throws Exception {
+    void several_corruptions_are_reported_in_order_and_the_journal_remains_writable() throws Exception {
         MemoryDisk disk = Fixture.written(BATCHES);
         List<Integer> borders = borders(BATCHES);
         only(disk)[borders.get(0) + 30] ^= 1;
@@ -398,15 +400,15 @@ class RecoveryTest {
         assertThat(again.found).hasSize(6).endsWith(next);
     }
 
-    /** A segment in use cannot be trimmed, and nothing else takes the damage away. */
+    /** Only a trim removes corruption, and the active segment cannot be trimmed. */
     @Test
-    void a_last_segment_with_damage_is_left_by_the_start_so_that_it_can_go() throws Exception {
+    void a_start_seals_a_corrupt_last_segment_so_that_it_can_be_trimmed() throws Exception {
         MemoryDisk disk = new MemoryDisk();
         try (FileStorage storage = on(disk)) {
             start(storage);
             Stored.of(1, 1, 100).appendTo(storage);
             storage.sync();
-            storage.idle(); // nothing is left to be copied
+            storage.idle(); // leaves no tail to copy
         }
         String segment = disk.journals().get(0);
         only(disk)[FIRST_RECORDS + (int) RecordLayout.headerLength(1) + 50] ^= 1;
@@ -423,7 +425,7 @@ class RecoveryTest {
     }
 
     @Test
-    void two_lost_headers_in_a_row_are_a_lost_state() throws Exception {
+    void two_consecutive_corrupt_batch_headers_fail_the_start() throws Exception {
         MemoryDisk disk = Fixture.written(BATCHES);
         List<Integer> borders = borders(BATCHES);
         only(disk)[borders.get(1) + 30] ^= 1;
@@ -437,7 +439,7 @@ class RecoveryTest {
     }
 
     @Test
-    void a_lost_header_at_the_end_of_a_segment_is_told_by_the_next_segment() throws Exception {
+    void a_corrupt_last_batch_header_of_a_segment_is_described_by_the_next_segment() throws Exception {
         MemoryDisk disk = rotated();
         List<Stored> all = Fixture.contents(disk);
         int told = 0;
@@ -467,7 +469,7 @@ class RecoveryTest {
     }
 
     @Test
-    void a_page_that_cannot_be_read_is_damage_below_a_mark_and_an_error_above() throws Exception {
+    void an_unreadable_page_is_corruption_below_a_mark_and_an_io_error_above_it() throws Exception {
         int page = 4096;
         int segmentBytes = 2 * Fixture.SEGMENT_BYTES;
         long firstPage = SegmentHeader.BYTES + page - FIRST_RECORDS - RecordLayout.headerLength(1);
@@ -477,7 +479,7 @@ class RecoveryTest {
         }
         MemoryDisk disk = Fixture.written(batches, segmentBytes);
         disk.unreadable = disk.journals().get(0);
-        disk.unreadableAt = SegmentHeader.BYTES + page; // where the second batch begins, and no other
+        disk.unreadableAt = SegmentHeader.BYTES + page; // only the second batch begins in this page
         Fixture.Patient patient = patiently(disk);
         assertThat(patient.lost).containsExactly(new Lost(1, 2, 2, 5, Fixture.NODE));
         List<Stored> rest = new ArrayList<>(batches.get(0));
@@ -493,14 +495,14 @@ class RecoveryTest {
     }
 
     @Test
-    void a_read_over_damage_gives_what_is_left_and_says_what_is_not() throws Exception {
+    void a_read_across_corruption_returns_the_intact_records_and_reports_the_lost_ones() throws Exception {
         MemoryDisk disk = Fixture.written(BATCHES);
         String segment = disk.journals().get(0);
         only(disk)[borders(BATCHES).get(1) + 30] ^= 1;
         try (FileStorage storage = on(disk)) {
             Fixture.startPatiently(storage);
             mustTell(storage, 2);
-            disk.bytes(segment)[borders(BATCHES).get(3) - 10] ^= 1; // and after the start
+            disk.bytes(segment)[borders(BATCHES).get(3) - 10] ^= 1; // corruption after the start
             mustTell(storage, 3);
         }
     }
@@ -517,7 +519,7 @@ class RecoveryTest {
     }
 
     @Test
-    void a_read_of_damaged_bytes_is_an_error() throws Exception {
+    void a_read_of_corrupt_bytes_fails() throws Exception {
         MemoryDisk disk = new MemoryDisk();
         try (FileStorage storage = on(disk)) {
             start(storage);
@@ -535,7 +537,7 @@ class RecoveryTest {
     }
 
     @Test
-    void a_record_of_an_unknown_format_is_named() throws Exception {
+    void a_record_in_an_unknown_format_is_reported_with_both_versions() throws Exception {
         MemoryDisk disk = Fixture.written(BATCHES);
         byte[] bytes = only(disk);
         ByteBuffer buffer = ByteBuffer.wrap(bytes).order(ByteOrder.LITTLE_ENDIAN);
@@ -555,9 +557,9 @@ class RecoveryTest {
                 .hasMessageContaining("format 1");
     }
 
-    /** The index knows a large batch in pieces: the header that follows the damage tells of more than its piece. */
+    /** The index splits a large batch into blocks, so the header after the corruption describes more than one block. */
     @Test
-    void a_reader_finds_what_follows_damage_though_its_batch_is_larger_than_what_is_read_at_once() throws Exception {
+    void a_reader_finds_the_records_after_corruption_even_if_their_batch_spans_several_blocks() throws Exception {
         MemoryDisk disk = new MemoryDisk();
         try (FileStorage storage = on(disk).withSegmentBytes(1024 * 1024)) {
             start(storage);

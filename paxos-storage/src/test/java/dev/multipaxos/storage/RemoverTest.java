@@ -10,7 +10,7 @@ import java.util.SplittableRandom;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Files go in the background and piece by piece. */
+/** Checks that files are deleted in the background and in steps. */
 class RemoverTest {
     private static final int BYTES = 64 * 4_096;
 
@@ -19,11 +19,13 @@ class RemoverTest {
     private final Remover remover = new Remover(disk, background::add, name -> {});
 
     @Test
-    void each_sixteenth_is_cut_off_by_itself_before_a_file_is_deleted() {
+    void a_file_is_truncated_in_sixteenths_before_it_is_deleted() {
         disk.put("old", new byte[BYTES]);
         disk.put("tiny", new byte[1]);
         remover.remove(List.of("old", "tiny"));
-        assertThat(disk.bytes("old")).as("not by who asks for it").hasSize(BYTES);
+        assertThat(disk.bytes("old"))
+                .as("the calling thread does not truncate the file")
+                .hasSize(BYTES);
         disk.deletesFail = true;
         background.remove().run();
         assertThat(disk.bytes("old")).hasSize(BYTES / 16);
@@ -38,7 +40,7 @@ class RemoverTest {
 
     @Tag("long")
     @Test
-    void of_a_large_file_no_more_than_a_few_megabytes_go_at_once() {
+    void a_large_file_is_truncated_by_at_most_a_few_megabytes_per_step() {
         disk.put("old", new byte[20 * Remover.STEP_BYTES]);
         remover.remove(List.of("old"));
         background.remove().run();
@@ -47,7 +49,7 @@ class RemoverTest {
     }
 
     @Test
-    void nothing_is_cut_under_a_name_that_a_power_loss_brings_back() throws IOException {
+    void a_rename_is_made_durable_before_the_file_is_truncated() throws IOException {
         disk.put("snapshot", new byte[BYTES]);
         disk.rename("snapshot", "snapshot.new");
         disk.deletesFail = true;
@@ -59,7 +61,7 @@ class RemoverTest {
     }
 
     @Test
-    void nothing_is_cut_under_a_name_that_cannot_be_made_durable() {
+    void a_file_is_not_truncated_if_the_directory_fsync_fails() {
         disk.put("snapshot.new", new byte[BYTES]);
         disk.directorySyncsFail = true;
         disk.deletesFail = true;
@@ -69,7 +71,7 @@ class RemoverTest {
     }
 
     @Test
-    void what_is_left_when_it_is_closed_stays() {
+    void files_that_are_still_queued_at_close_are_left_unchanged() {
         disk.put("old", new byte[BYTES]);
         remover.remove(List.of("old"));
         remover.close();
@@ -78,7 +80,7 @@ class RemoverTest {
     }
 
     @Test
-    void a_file_that_cannot_be_cut_is_deleted_at_once() throws IOException {
+    void a_file_that_cannot_be_truncated_is_deleted_immediately() throws IOException {
         disk.put("old", new byte[BYTES]);
         disk.forcesFailFrom = 0;
         remover.remove(List.of("old"));

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The room that is set aside for a full disk. */
+/** Tests the disk space that is reserved for use on a full disk. */
 class ReserveTest {
     private static final int WHOLE_BYTES = SEGMENT_BYTES + Reserve.SMALL_BYTES;
 
@@ -24,7 +24,7 @@ class ReserveTest {
     }
 
     @Test
-    void it_is_durable_when_it_was_made_and_when_it_has_become_a_segment() throws IOException {
+    void the_reserve_is_durable_after_its_creation_and_after_it_becomes_a_segment() throws IOException {
         disk.put(Reserve.FILE + CopiedFile.TEMPORARY, new byte[10]);
         reserve.make(() -> false);
         assertThat(durable().list()).containsExactly(Reserve.FILE);
@@ -36,7 +36,7 @@ class ReserveTest {
     }
 
     @Test
-    void one_that_is_given_up_or_cannot_be_written_leaves_nothing() throws IOException {
+    void a_cancelled_or_failed_creation_leaves_no_file() throws IOException {
         reserve.make(() -> true);
         assertThat(disk.list()).isEmpty();
         disk.capacity = WHOLE_BYTES - 1;
@@ -62,14 +62,14 @@ class ReserveTest {
 
     @ParameterizedTest
     @ValueSource(ints = {SEGMENT_BYTES - 1, SEGMENT_BYTES, WHOLE_BYTES, WHOLE_BYTES + 1, WHOLE_BYTES + 4096})
-    void a_start_keeps_one_of_whole_pages_that_is_not_too_large(int bytes) throws IOException {
+    void a_start_keeps_a_reserve_that_is_page_aligned_and_not_too_large(int bytes) throws IOException {
         disk.put(Reserve.FILE, new byte[bytes]);
         reserve.open();
         assertThat(disk.used()).isEqualTo(bytes == SEGMENT_BYTES || bytes == WHOLE_BYTES ? bytes : 0);
     }
 
     @Test
-    void a_start_gives_room_back_only_if_the_small_files_lack_it() throws IOException {
+    void a_start_shrinks_the_reserve_only_if_the_small_files_need_the_space() throws IOException {
         disk.put(Reserve.FILE, new byte[WHOLE_BYTES]);
         disk.capacity = WHOLE_BYTES + Reserve.SMALL_BYTES;
         reserve.open();

@@ -31,9 +31,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * A disk at rest loses or changes something. Whatever it is, the next start finds every record, or it stops, says which file it
- * is and what to do. One exception is stated in {@code docs/internals/storage.md} and held to the byte by {@link Directory#expected}: what
- * takes away the end of the last segment, and every mark that follows, leaves the journal as it once was.
+ * Corrupts the files of a stopped storage in many ways. The next start must either find every record, or fail with a
+ * message that names the file and the remedy. There is one exception, which {@code docs/internals/storage.md} states
+ * and {@link Directory#expected} checks to the byte: corruption that removes the end of the last segment and all later
+ * marks leaves the journal in an earlier state.
  *
  * <p>{@code -Dstorage.enumeration=full} tries every byte of all directories.
  */
@@ -41,23 +42,23 @@ import org.junit.jupiter.params.provider.MethodSource;
 class RotMatrixTest {
     private static final boolean FULL = "full".equals(System.getProperty("storage.enumeration"));
     private static final int SECTOR_BYTES = 512;
-    private static final int HEADER_BYTES = 84; // of a copy of a segment's header, those in use
+    private static final int HEADER_BYTES = 84; // the used bytes in each copy of a segment header
     private static final int STOPS = -1;
 
-    /** How a directory was left. */
+    /** The state of a directory before it is corrupted. */
     private enum Base {
-        /** In good order, with a mark behind the last batch. */
+        /** Closed cleanly, with a mark after the last batch. */
         CLOSED,
-        /** Killed: the last batch is synced and has no mark behind it, and a spare segment is there. */
+        /** Killed. The last batch is synced but no mark follows it, and a spare segment exists. */
         KILLED,
-        /** Trimmed, and closed in good order. */
+        /** Trimmed and closed cleanly. */
         TRIMMED,
-        /** Killed while it trimmed: the segments that are obsolete are still there. */
+        /** Killed during a trim, so the obsolete segments still exist. */
         UNDELETED,
-        /** Trimmed, and killed when the last segments were such as had been trimmed. */
+        /** Trimmed, and killed while the last segments were reused files. */
         REUSED;
 
-        /** Three segments, in the second life; or more, of which some were trimmed. */
+        /** Creates a directory in its second run, with three segments. The trimmed variants have more. */
         Directory make(@Nullable Keys keys) throws IOException {
             Directory made = new Directory(keys);
             made.start();
@@ -102,10 +103,11 @@ class RotMatrixTest {
     }
 
     /**
-     * Which directory is damaged. Everyday one of them is encrypted, and less is tried with it; by night all are, too.
+     * The directory to corrupt. A normal build encrypts one of the directories and tries fewer cases on it. The nightly
+     * build tests all directories both with and without encryption.
      *
-     * @param base how it was left
-     * @param encrypted whether it was written with keys
+     * @param base the state of the directory
+     * @param encrypted whether the directory is encrypted
      */
     record Kind(Base base, boolean encrypted) {
         Directory make() throws IOException {
@@ -128,7 +130,7 @@ class RotMatrixTest {
         return kinds;
     }
 
-    /** A directory, what it went through, and what is in it. */
+    /** A directory with its history and its expected contents. */
     private static final class Directory {
         private final RecordedDisk disk = new RecordedDisk(Map.of());
         private final SplittableRandom ids = new SplittableRandom(11);
@@ -137,16 +139,16 @@ class RotMatrixTest {
         private FileStorage storage;
 
         final List<Stored> records = new ArrayList<>();
-        final List<Stored> trimmed = new ArrayList<>(); // and those that went before them
+        final List<Stored> trimmed = new ArrayList<>(); // the records that trims have removed
         long bootCount;
-        final List<SortedMap<String, byte[]>> past = new ArrayList<>(); // after each step
-        private long manifestMark; // a journal position: everything below is known to be durable
-        private final List<Long> positions = new ArrayList<>(); // of the records
+        final List<SortedMap<String, byte[]>> past = new ArrayList<>(); // the files after each step
+        private long manifestMark; // the journal is known to be durable below this position
+        private final List<Long> positions = new ArrayList<>(); // journal positions of the records
         SortedMap<String, byte[]> files = new TreeMap<>();
-        final SortedMap<String, SegmentHeader> headers = new TreeMap<>(); // of those that are in use
-        private final Map<String, Integer> ends = new TreeMap<>(); // of the records of those that were left
-        private long durable; // the end of the journal
-        int passed; // stops that a visitor that takes damage does not meet
+        final SortedMap<String, SegmentHeader> headers = new TreeMap<>(); // of the segments in use
+        private final Map<String, Integer> ends = new TreeMap<>(); // end offsets of the sealed segments
+        private long durable; // the end position of the journal
+        int passed; // failed starts that succeed with a tolerant visitor
         String last = "";
 
         Directory(@Nullable Keys keys) {
@@ -259,7 +261,7 @@ class RotMatrixTest {
             return (bytes.getShort(at + RecordLayout.FLAGS) & RecordLayout.OWN) != 0;
         }
 
-        /** {@return the highest mark that is left, if these are the bytes of a file} */
+        /** {@return the highest mark that remains if a file has the given content} */
         long markLeft(String name, byte[] now) {
             long highest = name.equals(Manifest.FILE) ? 0 : manifestMark;
             ByteBuffer bytes = records(last);
@@ -281,7 +283,7 @@ class RotMatrixTest {
             return copy;
         }
 
-        /** {@return where the records of a segment begin, batch headers included, and where the last one ends} */
+        /** {@return the offsets of a segment's records and batch headers, and the end offset of the last record} */
         List<Integer> borders(String segment) {
             ByteBuffer bytes = records(segment);
             int end = ends.getOrDefault(segment, (int) (durable - position(segment, 0)));
@@ -301,9 +303,7 @@ class RotMatrixTest {
             return Objects.requireNonNull(files.get(name));
         }
 
-        /**
-         * {@return how many records a start must find when these are the bytes of a segment; or {@link #STOPS}}
-         */
+        /** {@return the number of records that a start must find if a segment has this content, or {@link #STOPS}} */
         int expected(String segment, byte[] now) {
             byte[] then = bytes(segment);
             int headerBytes = keys == null ? HEADER_BYTES : SegmentHeader.COPY_BYTES;
@@ -320,12 +320,12 @@ class RotMatrixTest {
             return expectedInLast(now, then, borders);
         }
 
-        /** The first batch that is not as it was, is cut with all behind it, unless a mark is left that is higher. */
+        /** The first changed batch and all later batches are discarded, unless a higher mark remains. */
         private int expectedInLast(byte[] now, byte[] then, List<Integer> borders) {
             ByteBuffer bytes = records(last);
             long origin = Objects.requireNonNull(headers.get(last)).logicalStart() - SegmentHeader.BYTES;
-            int bad = -1; // where the first bad record is
-            int lost = 0; // records from the batch on in which it is
+            int bad = -1; // the offset of the first bad record
+            int lost = 0; // the records in its batch and in later batches
             int inBatch = 0;
             boolean stops = false;
             for (int i = 0; i + 1 < borders.size(); i++) {
@@ -352,7 +352,7 @@ class RotMatrixTest {
         }
     }
 
-    /** {@return how many records are found, all as they were; or {@link #STOPS}} */
+    /** {@return the number of records that a start finds, all unchanged, or {@link #STOPS} if it fails} */
     private static int start(Directory directory, SortedMap<String, byte[]> files, String what) {
         RecordedDisk disk = new RecordedDisk(files);
         SplittableRandom ids = new SplittableRandom(what.hashCode());
@@ -371,7 +371,7 @@ class RotMatrixTest {
         }
     }
 
-    /** What is obsolete may be found again, if an older manifest is back and nothing was deleted yet. */
+    /** Drops trimmed records, which may reappear if an older manifest is restored before their files are deleted. */
     private static List<Stored> withoutTrimmed(Directory directory, List<Stored> found) {
         int count = directory.trimmed.size();
         boolean again =
@@ -380,10 +380,10 @@ class RotMatrixTest {
     }
 
     /**
-     * One file has changed, and the visitor takes damage. Each record below a mark is found, or what is reported as lost covers it;
-     * or the start stops. And what is found is what was written, in that order.
+     * Starts with a visitor that tolerates corruption, after one file has changed. Unless the start fails, each record
+     * below a mark must be found or be reported as lost. The records that are found must be unchanged and in order.
      *
-     * @return whether it goes on
+     * @return whether the start succeeded
      */
     private static boolean goesOn(Directory directory, SortedMap<String, byte[]> files, String name, String what) {
         RecordedDisk disk = new RecordedDisk(files);
@@ -422,11 +422,11 @@ class RotMatrixTest {
                 assertThat(patient.lost).as("%s: %s is lost", what, record).anyMatch(lost -> lost.covers(record));
             }
         }
-        assertThat(at).as("%s: found, and each as it was", what).isEqualTo(found.size());
+        assertThat(at).as("%s: all recovered records are unchanged", what).isEqualTo(found.size());
         assertThat(patient.lost).as(what).allMatch(lost -> lost.round() == 5 && lost.node() == NODE);
     }
 
-    /** One file has changed. */
+    /** Checks a start after one file has changed. */
     private static int check(Directory directory, SortedMap<String, byte[]> files, String name, String what) {
         String said = what + " of " + name;
         int found = start(directory, files, said);
@@ -435,7 +435,7 @@ class RotMatrixTest {
         }
         if (directory.headers.containsKey(name)) {
             int expected = directory.expected(name, Objects.requireNonNull(files.get(name)));
-            if (expected != STOPS || found != directory.records.size()) { // an empty batch may be lost, and no record
+            if (expected != STOPS || found != directory.records.size()) { // only an empty batch may be lost
                 assertThat(found).as(said).isEqualTo(expected);
             }
         } else {
@@ -446,7 +446,7 @@ class RotMatrixTest {
 
     @ParameterizedTest
     @MethodSource("kinds")
-    void one_flipped_bit_anywhere(Kind kind) throws Exception {
+    void a_flipped_bit_at_any_offset_is_tolerated_or_reported(Kind kind) throws Exception {
         Directory directory = kind.make();
         int stopped = 0;
         for (String name : directory.files.keySet()) {
@@ -464,10 +464,12 @@ class RotMatrixTest {
             }
         }
         assertThat(stopped).isGreaterThan(kind.isSample() ? 300 : 3_000);
-        assertThat(directory.passed).as("most of it has an extent").isGreaterThan(stopped * 9 / 10);
+        assertThat(directory.passed)
+                .as("most corruption is limited to known slots")
+                .isGreaterThan(stopped * 9 / 10);
     }
 
-    /** Everyday, zeros among zeros are skimmed, and all directories but one. */
+    /** A normal build only samples runs of zeros, and checks every byte of only one directory. */
     private static int stride(Kind kind, byte[] bytes, int at) {
         int end = Math.min(at + 32, bytes.length);
         boolean empty = Arrays.equals(bytes, at, end, new byte[32], 0, end - at);
@@ -476,7 +478,7 @@ class RotMatrixTest {
 
     @ParameterizedTest
     @MethodSource("kinds")
-    void one_sector_of_zeros_or_of_another_place(Kind kind) throws Exception {
+    void a_zeroed_or_misdirected_sector_is_tolerated_or_reported(Kind kind) throws Exception {
         Directory directory = kind.make();
         for (String name : directory.files.keySet()) {
             byte[] bytes = directory.bytes(name);
@@ -498,7 +500,7 @@ class RotMatrixTest {
 
     @ParameterizedTest
     @MethodSource("kinds")
-    void a_file_that_ends_too_early_or_too_late(Kind kind) throws Exception {
+    void a_truncated_or_extended_file_is_tolerated_or_reported(Kind kind) throws Exception {
         Directory directory = kind.make();
         for (String name : directory.files.keySet()) {
             byte[] bytes = directory.bytes(name);
@@ -522,7 +524,7 @@ class RotMatrixTest {
 
     @ParameterizedTest
     @MethodSource("kinds")
-    void two_records_that_changed_places(Kind kind) throws Exception {
+    void two_swapped_records_are_detected(Kind kind) throws Exception {
         Directory directory = kind.make();
         int swapped = 0;
         for (String name : directory.headers.keySet()) {
@@ -550,7 +552,7 @@ class RotMatrixTest {
 
     @ParameterizedTest
     @MethodSource("kinds")
-    void a_file_that_is_gone_or_empty_or_in_the_place_of_another(Kind kind) throws Exception {
+    void a_missing_empty_or_misnamed_file_is_tolerated_or_reported(Kind kind) throws Exception {
         Directory directory = kind.make();
         int all = directory.records.size();
         for (String name : directory.files.keySet()) {
@@ -580,7 +582,7 @@ class RotMatrixTest {
 
     @ParameterizedTest
     @MethodSource("kinds")
-    void an_older_copy_of_one_file_or_of_half_of_it(Kind kind) throws Exception {
+    void a_stale_copy_of_a_file_or_of_half_a_file_is_tolerated_or_reported(Kind kind) throws Exception {
         Directory directory = kind.make();
         int stopped = 0;
         for (SortedMap<String, byte[]> past : directory.past) {
@@ -592,7 +594,7 @@ class RotMatrixTest {
                 int half = then.length / 2;
                 for (int at = 0; directory.files.containsKey(name) && at < then.length; at += half) {
                     byte[] bytes = directory.bytes(name);
-                    byte[] mixed = Arrays.copyOf(bytes, Math.max(bytes.length, at + half)); // it may have been longer
+                    byte[] mixed = Arrays.copyOf(bytes, Math.max(bytes.length, at + half)); // old file may be longer
                     System.arraycopy(then, at, mixed, at, half);
                     files.put(name, mixed);
                     stopped += check(directory, files, name, "old half at " + at) == STOPS ? 1 : 0;
@@ -602,9 +604,9 @@ class RotMatrixTest {
         assertThat(stopped).isGreaterThan(20);
     }
 
-    /** Whoever heard of that damage and not that the group has gone would run it again. */
+    /** A host that saw the corruption report but not the removal of the group would start the group again. */
     @Test
-    void a_group_that_has_gone_stays_so_while_damage_names_it_and_is_forgotten_afterwards() throws Exception {
+    void a_removed_group_stays_marked_while_corruption_refers_to_it_and_is_forgotten_afterwards() throws Exception {
         Directory directory = new Directory(null);
         directory.start();
         Stored.of(3, 1, 100).appendTo(directory.storage);
@@ -638,18 +640,18 @@ class RotMatrixTest {
             storage.trimGroups(List.of(new GroupTrim(1, 14, end, 0), new GroupTrim(2, 14, end, 0)), 0);
             storage.trimGroups(List.of(), 0);
             assertThat(storage.trimmedUpTo(3))
-                    .as("the manifest does not grow for ever")
+                    .as("the manifest does not grow without bound")
                     .isZero();
         }
     }
 
-    /** The journal knows better in which life it is: nothing else tells that the manifest is of another time. */
+    /** Only the higher boot count in the journal reveals that the manifest is stale. */
     @Test
-    void an_older_manifest_that_names_the_same_segments_does_not_bring_an_old_boot_count_back() throws Exception {
+    void a_stale_manifest_with_the_same_segments_does_not_restore_an_old_boot_count() throws Exception {
         Directory directory = new Directory(null);
         directory.start();
         directory.write(1, 40);
-        directory.idle(); // else the next life would copy the batch to another segment
+        directory.idle(); // otherwise the next run would copy the batch to another segment
         SortedMap<String, byte[]> past = directory.disk.files();
         for (int life = 2; life < 6; life++) {
             directory.stop();

@@ -30,7 +30,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What lies on the disk is read again, and what is wrong with it is told before anybody needs it. */
+/** Checks that the scrubber rereads stored data and reports corruption before the data is needed. */
 @Timeout(120)
 class ScrubberTest {
 
@@ -38,7 +38,7 @@ class ScrubberTest {
     private final FileStorage storage = Fixture.on(disk);
     private final Heard heard = new Heard();
 
-    /** Notes what it is told. */
+    /** Records the reported corruption. */
     private static final class Heard implements DamageListener {
         final List<String> places = new ArrayList<>();
         final List<Long> positions = new ArrayList<>();
@@ -60,12 +60,12 @@ class ScrubberTest {
         }
     }
 
-    /** Four segments, the last one being written, and a snapshot. */
+    /** Writes four segments, of which the last is active, and a snapshot. */
     @BeforeEach
     void start() throws StorageException {
         storage.watch(heard);
         Fixture.start(storage);
-        for (int slot = 1; disk.journals().size() < 4 + 1; slot++) { // and one made in advance
+        for (int slot = 1; disk.journals().size() < 4 + 1; slot++) { // plus one preallocated segment
             Stored.of(1, slot, 900).appendTo(storage);
             storage.sync();
         }
@@ -77,7 +77,7 @@ class ScrubberTest {
         storage.close();
     }
 
-    /** {@return how many steps it took} */
+    /** {@return the number of steps of one complete scrub pass} */
     private int round() {
         int steps = 1;
         while (storage.scrubStep()) {
@@ -118,7 +118,7 @@ class ScrubberTest {
     }
 
     @Test
-    void what_is_sound_is_read_to_its_end_and_nothing_is_said() {
+    void intact_files_are_read_completely_and_no_corruption_is_reported() {
         assertThat(sealed()).hasSize(3);
         assertThat(round()).isGreaterThan(3 * 2 + 600_000 / Scrubber.STEP_BYTES);
         assertThat(round()).isGreaterThan(3 * 2);
@@ -126,7 +126,7 @@ class ScrubberTest {
     }
 
     @Test
-    void damage_to_a_segment_that_was_left_is_found_and_the_position_behind_it_told() {
+    void corruption_in_a_sealed_segment_is_reported_with_the_end_position_of_the_segment() {
         for (String name : sealed()) {
             SegmentHeader header = Objects.requireNonNull(header(name));
             byte[] bytes = disk.bytes(name);
@@ -145,7 +145,7 @@ class ScrubberTest {
     }
 
     @Test
-    void both_copies_of_a_header_and_a_file_that_was_cut_are_found() {
+    void two_corrupt_header_copies_and_a_truncated_file_are_reported() {
         String name = sealed().get(0);
         byte[] before = disk.bytes(name).clone();
         disk.bytes(name)[20] ^= 1;
@@ -162,7 +162,7 @@ class ScrubberTest {
     }
 
     @Test
-    void the_segment_that_is_being_written_is_not_touched() throws Exception {
+    void the_active_segment_is_not_scrubbed() throws Exception {
         List<String> sealed = sealed();
         for (String name : disk.journals()) {
             if (!sealed.contains(name)) {
@@ -174,7 +174,7 @@ class ScrubberTest {
     }
 
     @Test
-    void damage_to_a_snapshot_is_found_and_it_is_not_the_latest_any_more() throws Exception {
+    void a_corrupt_snapshot_is_reported_and_is_no_longer_returned_as_the_latest() throws Exception {
         SnapshotStore.Id id = Objects.requireNonNull(storage.snapshots().latest(1));
         String file = snapshots(disk).get(0);
         disk.bytes(file)[500_000] ^= 1;
@@ -192,7 +192,7 @@ class ScrubberTest {
     }
 
     @Test
-    void a_snapshot_that_is_replaced_while_it_is_read_goes_with_the_next_step() throws Exception {
+    void a_snapshot_that_is_replaced_during_a_scrub_is_deleted_at_the_next_step() throws Exception {
         MemoryDisk empty = new MemoryDisk();
         try (FileStorage other = Fixture.on(empty)) {
             other.watch(heard);
@@ -212,9 +212,9 @@ class ScrubberTest {
     }
 
     @Test
-    void files_that_are_deleted_under_it_are_no_damage() {
+    void files_that_are_deleted_during_a_scrub_are_not_reported() {
         List<String> sealed = sealed();
-        storage.scrubStep(); // the first one is open
+        storage.scrubStep(); // opens the first segment
         sealed.forEach(disk::remove);
         snapshots(disk).forEach(disk::remove);
         round();
@@ -243,7 +243,7 @@ class ScrubberTest {
     }
 
     @Test
-    void a_snapshot_that_cannot_be_read_is_told() throws Exception {
+    void an_unreadable_snapshot_is_reported() throws Exception {
         SnapshotStore.Id id = Objects.requireNonNull(storage.snapshots().latest(1));
         disk.unreadable = snapshots(disk).get(0);
         disk.unreadableAt = 100_000;
@@ -263,7 +263,7 @@ class ScrubberTest {
     }
 
     @Test
-    void it_reads_no_faster_than_it_may_and_waits_between_two_rounds() throws Exception {
+    void the_scrubber_obeys_its_rate_limit_and_pauses_between_rounds() throws Exception {
         Duration interval = Duration.ofHours(7);
         Scrubber.Schedule schedule = new Scrubber.Schedule(1000, interval);
         List<Long> pauses = new ArrayList<>();
@@ -291,7 +291,8 @@ class ScrubberTest {
 
     @Tag("long")
     @Test
-    void its_thread_finds_damage_on_a_real_disk_while_records_are_appended(@TempDir Path directory) throws Exception {
+    void the_scrubber_thread_finds_corruption_on_a_real_disk_while_records_are_appended(@TempDir Path directory)
+            throws Exception {
         CountDownLatch found = new CountDownLatch(1);
         List<String> where = new ArrayList<>();
         try (FileStorage real = FileStorage.at(directory)
@@ -333,7 +334,7 @@ class ScrubberTest {
         try (Stream<Path> files = Files.list(directory)) {
             for (Path file : files.toList()) {
                 if (!Segment.isName(file.getFileName().toString())) {
-                    continue; // a snapshot may go meanwhile
+                    continue; // a snapshot may be deleted concurrently
                 }
                 byte[] bytes = Files.readAllBytes(file);
                 if (ByteBuffer.wrap(bytes).getLong(48) == 0
@@ -347,7 +348,7 @@ class ScrubberTest {
 
     @Tag("long")
     @Test
-    void a_close_does_not_wait_for_a_pause_and_leaves_no_thread(@TempDir Path directory) throws Exception {
+    void close_does_not_wait_for_a_pause_and_leaves_no_thread(@TempDir Path directory) throws Exception {
         FileStorage real = FileStorage.at(directory).withScrub(1, Duration.ofDays(1));
         Fixture.start(real);
         commit(real, 1, 1, content(1, 600_000));
@@ -363,7 +364,7 @@ class ScrubberTest {
 
     @Tag("long")
     @Test
-    void it_can_be_switched_off_and_nonsense_is_refused(@TempDir Path directory) throws Exception {
+    void scrubbing_can_be_disabled_and_invalid_settings_are_rejected(@TempDir Path directory) throws Exception {
         try (FileStorage real = FileStorage.at(directory).withScrub(0, Duration.ofDays(1))) {
             Fixture.start(real);
             assertThat(scrubbers()).isZero();
@@ -374,7 +375,7 @@ class ScrubberTest {
     }
 
     @Test
-    void its_thread_begins_with_a_pause() throws Exception {
+    void the_scrubber_thread_pauses_before_its_first_round() throws Exception {
         storage.close();
         try (FileStorage scrubbed = Fixture.on(disk).withScrub(1, Duration.ofDays(1))) {
             Fixture.start(scrubbed);

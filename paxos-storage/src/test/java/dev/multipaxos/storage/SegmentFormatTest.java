@@ -15,12 +15,12 @@ import java.util.List;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
-/** The header of a segment, what a record may be, and pages that cannot be read. */
+/** Tests segment headers, the limits of records, and unreadable pages. */
 class SegmentFormatTest {
     private static final int PAGE_BYTES = 4096;
 
     @Test
-    void a_header_with_keys_replaces_another_so_that_a_power_loss_leaves_one_of_them() throws Exception {
+    void a_power_loss_while_an_encrypted_header_is_written_leaves_the_old_or_the_new_header() throws Exception {
         Keyring keyring = new Keyring(new Keys("2026"), "", Runnable::run);
         keyring.choose();
         SegmentKeys keys = new SegmentKeys(SegmentHeader.BYTES + 64, keyring.begin(), keyring.begin());
@@ -47,7 +47,7 @@ class SegmentFormatTest {
     }
 
     @Test
-    void the_first_and_the_last_kind_come_back_and_are_not_taken_for_records_of_the_journal() throws Exception {
+    void the_lowest_and_highest_record_kinds_are_not_mistaken_for_internal_records() throws Exception {
         List<Stored> batch = List.of(new Stored(1, 1, 1, 1, Bytes.EMPTY), new Stored(1, 255, 2, 2, Bytes.EMPTY));
         assertThat(Fixture.contents(Fixture.written(List.of(batch)))).isEqualTo(batch);
     }
@@ -61,7 +61,7 @@ class SegmentFormatTest {
     }
 
     @Test
-    void a_page_that_cannot_be_read_costs_nothing_before_or_behind_it() throws Exception {
+    void an_unreadable_page_does_not_affect_the_neighboring_pages() throws Exception {
         MemoryDisk disk = new MemoryDisk();
         byte[] bytes = Snapshots.content(1, 3 * PAGE_BYTES);
         disk.put("file", bytes.clone());

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** {@code IDENTITY} and {@code MANIFEST}: their two copies, and what is in them. */
+/** Tests the contents and the two copies of {@code IDENTITY} and {@code MANIFEST}. */
 class SmallFilesTest {
     private static final int PAGE_BYTES = 4096;
     private static final int PAYLOAD_BYTES_IN_A_PAGE = PAGE_BYTES - 20;
@@ -21,7 +21,7 @@ class SmallFilesTest {
 
     @ParameterizedTest
     @ValueSource(ints = {0, PAYLOAD_BYTES_IN_A_PAGE, PAYLOAD_BYTES_IN_A_PAGE + 1})
-    void a_copy_takes_as_few_pages_as_hold_it_and_comes_back(int bytes) throws Exception {
+    void a_copy_uses_the_minimum_number_of_pages_and_is_read_back(int bytes) throws Exception {
         byte[] payload = Snapshots.content(1, bytes);
         file.write(ByteBuffer.wrap(payload));
         assertThat(disk.bytes("file")).hasSize((bytes > PAYLOAD_BYTES_IN_A_PAGE ? 4 : 2) * PAGE_BYTES);
@@ -30,7 +30,7 @@ class SmallFilesTest {
     }
 
     @Test
-    void a_copy_whose_length_reaches_beyond_the_file_is_damaged_and_the_other_is_used() throws Exception {
+    void a_copy_whose_length_exceeds_the_file_is_corrupt_and_the_other_copy_is_used() throws Exception {
         byte[] payload = Snapshots.content(1, 100);
         file.write(ByteBuffer.wrap(payload));
         ByteBuffer pages = ByteBuffer.wrap(disk.bytes("file")).order(ByteOrder.LITTLE_ENDIAN);
@@ -48,7 +48,7 @@ class SmallFilesTest {
     }
 
     @Test
-    void an_identity_is_written_in_the_lowest_format_that_holds_it_and_comes_back() throws Exception {
+    void an_identity_is_written_in_the_lowest_sufficient_format_and_is_read_back() throws Exception {
         Bytes anew = Bytes.utf8("anew");
         Bytes levels = Bytes.utf8("levels");
         comesBack(new Owner(2, 7, Fixture.FOUNDING), 1);

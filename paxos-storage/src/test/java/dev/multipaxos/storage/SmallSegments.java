@@ -11,7 +11,7 @@ import java.util.Queue;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 
-/** A storage with a few records in each segment, whose background work is done when a test says so. */
+/** Base class for tests with a few records per segment. Background tasks run only when the test runs them. */
 abstract class SmallSegments {
     MemoryDisk disk = new MemoryDisk();
     final Queue<Runnable> background = new ArrayDeque<>();
@@ -32,7 +32,7 @@ abstract class SmallSegments {
         storage.close();
     }
 
-    /** Two records of 3,000 bytes go into a segment. */
+    /** Appends and syncs records of 3,000 bytes. Two of them fit into a segment. */
     void write(int group, int records) throws Exception {
         for (int i = 0; i < records; i++) {
             Stored.of(group, ++slot, 3_000).appendTo(storage);
@@ -57,7 +57,7 @@ abstract class SmallSegments {
         return Fixture.start(storage);
     }
 
-    /** From here on files that were trimmed are deleted, all of them. */
+    /** Makes free space low, so that all trimmed files are deleted instead of reused. */
     void almostFull() throws Exception {
         disk.capacity = disk.used() + 10 * Fixture.SEGMENT_BYTES;
         storage.idle();

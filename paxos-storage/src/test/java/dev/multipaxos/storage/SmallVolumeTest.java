@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A storage that was told no watermarks, on volumes of many sizes. */
+/** Tests the default watermarks on volumes of many sizes. */
 class SmallVolumeTest {
     private static final int SEGMENT_BYTES = 64 * 1024;
 
@@ -30,7 +30,7 @@ class SmallVolumeTest {
         storage.sync();
     }
 
-    /** As a node does: when the room gets another meaning a snapshot is taken, and when that is done some values more are there. */
+    /** Imitates a node, which takes a snapshot when the space level changes and appends more values in the meantime. */
     private void snapshot(FileStorage storage) throws StorageException {
         long taken = slot;
         for (int i = 0; i < 5; i++) {
@@ -42,8 +42,7 @@ class SmallVolumeTest {
     @ParameterizedTest
     @ValueSource(ints = {60, 63, 66, 75, 90, 120, 160, 200, 400, 640, 800, 2_000})
     @Tag("long")
-    void many_times_as_much_as_the_volume_holds_is_taken_if_the_past_may_go(int tenthsOfSegments)
-            throws StorageException {
+    void a_trimmed_journal_accepts_many_times_the_size_of_the_volume(int tenthsOfSegments) throws StorageException {
         long volume = (long) tenthsOfSegments * SEGMENT_BYTES / 10;
         try (FileStorage storage = storage(volume)) {
             start(storage);
@@ -51,7 +50,7 @@ class SmallVolumeTest {
             for (int refused = 0; storage.durablePosition() < 5 * volume; ) {
                 if (storage.space().isFull()) {
                     assertThat(refused++)
-                            .as("refused in a row, of %d bytes", volume)
+                            .as("consecutive refusals on a volume of %d bytes", volume)
                             .isLessThan(20);
                     storage.idle();
                 } else {
@@ -67,10 +66,9 @@ class SmallVolumeTest {
         }
     }
 
-    /** Another writer may fill it between two looks at the room, with much on its way to the journal. */
+    /** Another program may fill the volume between two free-space checks, while many records are in flight. */
     @Test
-    void a_segment_can_be_written_and_the_storage_opened_again_whenever_somebody_else_fills_the_volume()
-            throws StorageException {
+    void a_storage_can_write_a_segment_and_reopen_whenever_another_program_fills_the_volume() throws StorageException {
         for (int before = 0; before < 25; before++) {
             MemoryDisk volume = new MemoryDisk();
             volume.volume = 8 * SEGMENT_BYTES;
@@ -112,7 +110,7 @@ class SmallVolumeTest {
     }
 
     @Test
-    void a_volume_that_is_too_small_is_refused_with_what_it_needs_and_the_setting() {
+    void a_volume_that_is_too_small_is_refused_with_the_required_size_and_the_setting() {
         try (FileStorage storage = storage(300_000)) {
             assertThatThrownBy(() -> start(storage))
                     .isInstanceOf(StorageException.class)
@@ -123,7 +121,7 @@ class SmallVolumeTest {
     }
 
     @Test
-    void who_sets_the_watermarks_is_believed_on_any_volume() throws StorageException {
+    void explicit_watermarks_are_accepted_on_any_volume() throws StorageException {
         try (FileStorage storage = storage(300_000).withSpaceWatermarks(2, 1)) {
             start(storage);
             write(storage, 1_000);

@@ -29,8 +29,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * A crash at every operation of writing, committing and replacing snapshots, with every part of what was not forced: the old one or
- * the new one is there, whole; the journal is as it was. Then some crashes of the start that follows.
+ * Crashes at every operation of writing, committing and replacing snapshots, with any part of the unsynced data
+ * surviving. The old or the new snapshot must be intact, and the journal must be unchanged. Some of the following
+ * starts are crashed too.
  */
 class SnapshotCrashTest {
     private static final Effort EFFORT = new Effort(8, 10);
@@ -41,8 +42,8 @@ class SnapshotCrashTest {
     private @Nullable Keys keys;
     private final SplittableRandom ids = new SplittableRandom(1);
     private final SplittableRandom random = new SplittableRandom(2);
-    private final NavigableMap<Integer, Integer> committed = new TreeMap<>(); // by operations before: how many
-    private final List<byte[]> contents = new ArrayList<>(); // the first for slot 10, the next for slot 20 …
+    private final NavigableMap<Integer, Integer> committed = new TreeMap<>(); // commits by operation count
+    private final List<byte[]> contents = new ArrayList<>(); // for slots 10, 20 and so on
     private int states;
     private int nested;
 
@@ -73,7 +74,7 @@ class SnapshotCrashTest {
         assertThat(nested).isGreaterThan(100);
     }
 
-    /** Crashes after each operation from one on. */
+    /** Crashes after each operation, starting at the given one. */
     private void crashes(int from) {
         CrashStates left = new CrashStates(disk.firstNames());
         Set<Integer> seen = new HashSet<>();
@@ -129,39 +130,41 @@ class SnapshotCrashTest {
             assertThat(Fixture.start(storage)).containsExactly(Stored.of(1, 1, 300));
             SnapshotStore.@Nullable Id latest = storage.snapshots().latest(1);
             long number = latest == null ? 0 : latest.slot() / 10;
-            assertThat(number).as("the old one or the new one").isBetween((long) acknowledged, acknowledged + 1L);
-            assertThat(number).as("none that was not committed").isLessThanOrEqualTo(contents.size());
+            assertThat(number)
+                    .as("the old or the new snapshot exists")
+                    .isBetween((long) acknowledged, acknowledged + 1L);
+            assertThat(number).as("no uncommitted snapshot exists").isLessThanOrEqualTo(contents.size());
             if (latest != null) {
                 assertThat(read(storage, latest)).isEqualTo(contents.get((int) number - 1));
             }
             assertThat(found.files().keySet().stream().filter(name -> name.startsWith("snapshot-")))
-                    .as("nothing else is left")
+                    .as("no other snapshot file remains")
                     .hasSize(latest == null ? 0 : 1);
         }
     }
 
     @Tag("long")
     @Test
-    void small_snapshots_replace_each_other() throws Exception {
+    void replacing_small_snapshots_is_crash_safe() throws Exception {
         run(0, 700, 2500);
     }
 
     @Tag("long")
     @Test
-    void snapshots_of_several_chunks_replace_each_other() throws Exception {
+    void replacing_snapshots_of_several_chunks_is_crash_safe() throws Exception {
         run(70_000, 66_000);
     }
 
     @Tag("long")
     @Test
-    void encrypted_snapshots_replace_each_other() throws Exception {
+    void replacing_encrypted_snapshots_is_crash_safe() throws Exception {
         keys = new Keys("2025");
         run(700, 66_000);
     }
 
     @Tag("long")
     @Test
-    void a_force_or_a_sync_of_the_directory_that_is_left_out_is_found() {
+    void the_enumeration_detects_an_omitted_file_fsync_or_directory_fsync() {
         for (Class<? extends Operation> without : List.of(Force.class, SyncDirectory.class)) {
             SnapshotCrashTest broken = new SnapshotCrashTest();
             assertThatThrownBy(() -> broken.runWithout(without))

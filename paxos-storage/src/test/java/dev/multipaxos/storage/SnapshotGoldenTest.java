@@ -14,8 +14,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * A snapshot of every format that was released must be read for ever, by any node of the cluster. {@code -Dgolden.write=DIRECTORY}
- * writes one with the format of today; a file that is here is never replaced.
+ * Checks that any node of the cluster can still read a snapshot in any released format. {@code
+ * -Dgolden.write=DIRECTORY} writes a snapshot in the current format. Never replace an existing golden file.
  */
 class SnapshotGoldenTest {
     private static final String FILE = "snapshot-1-20-910a2dec89025cc1.snap";
@@ -30,7 +30,7 @@ class SnapshotGoldenTest {
     }
 
     @Test
-    void a_snapshot_of_format_1_is_read_and_written_as_it_was(@TempDir Path temp) throws Exception {
+    void a_snapshot_of_format_1_is_readable_and_is_still_written_identically(@TempDir Path temp) throws Exception {
         String target = System.getProperty("golden.write");
         if (target != null) {
             write(Path.of(target), NODE);
@@ -51,7 +51,7 @@ class SnapshotGoldenTest {
             assertThat(Snapshots.read(storage, Objects.requireNonNull(id))).isEqualTo(content());
         }
         assertThat(Files.readAllBytes(write(temp.resolve("second"), NODE + 2)))
-                .as("what is written today, by whatever node")
+                .as("the file that the current version writes on another node")
                 .isEqualTo(golden);
     }
 

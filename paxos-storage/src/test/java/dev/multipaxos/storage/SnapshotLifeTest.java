@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** One snapshot from its first byte to its removal, and which others stay meanwhile. */
+/** Tests the lifecycle of a snapshot from creation to deletion, and which other snapshots are kept meanwhile. */
 class SnapshotLifeTest {
     private final MemoryDisk disk = new MemoryDisk();
     private final FileStorage storage = Fixture.on(disk);
@@ -59,7 +59,7 @@ class SnapshotLifeTest {
         return disk.list().stream().filter(name -> name.startsWith("snapshot-")).toList();
     }
 
-    /** {@return the slot and the ending of each file} */
+    /** {@return the slot and the suffix of each snapshot file} */
     private static List<String> kinds(MemoryDisk disk) {
         return files(disk).stream()
                 .map(name -> name.replaceAll("snapshot-\\d+-|-[0-9a-f]{16}", ""))
@@ -71,7 +71,7 @@ class SnapshotLifeTest {
     }
 
     @Test
-    void a_commit_and_the_end_of_a_trial_are_durable_when_they_return() throws Exception {
+    void commit_settle_and_dismiss_are_durable_when_they_return() throws Exception {
         SnapshotStore.Id first = tried(10);
         assertThat(durable()).containsExactly("10.snap.trial");
         store().settle(first);
@@ -92,7 +92,7 @@ class SnapshotLifeTest {
     }
 
     @Test
-    void one_that_is_replaced_and_cannot_be_renamed_is_deleted_at_once_or_with_the_next() throws Exception {
+    void a_replaced_snapshot_that_cannot_be_renamed_is_deleted_immediately_or_at_the_next_commit() throws Exception {
         counting(10);
         disk.unrenamable = files(disk).get(0);
         disk.deletesFail = true;
@@ -101,19 +101,19 @@ class SnapshotLifeTest {
         disk.deletesFail = false;
         counting(30);
         assertThat(kinds(disk)).containsExactly("30.snap");
-        counting(40); // The disk would not let a file be deleted twice.
+        counting(40); // The disk would throw if a file were deleted twice.
         assertThat(kinds(disk)).containsExactly("40.snap");
     }
 
     @Test
-    void one_that_is_settled_takes_the_place_of_the_one_before() throws Exception {
+    void a_settled_snapshot_replaces_the_previous_one() throws Exception {
         counting(10);
         store().settle(tried(20));
         assertThat(kinds(disk)).containsExactly("20.snap");
     }
 
     @Test
-    void one_on_trial_takes_the_place_of_those_on_trial_before_it_that_nobody_reads() throws Exception {
+    void an_unverified_snapshot_replaces_earlier_unverified_ones_that_have_no_reader() throws Exception {
         SnapshotStore.Id first = tried(10);
         try (SnapshotStore.Reader reader = requireNonNull(store().open(first))) {
             tried(20);
@@ -124,7 +124,7 @@ class SnapshotLifeTest {
     }
 
     @Test
-    void a_trial_that_goes_no_further_than_one_that_counts_is_of_no_concern() throws Exception {
+    void an_unverified_snapshot_that_is_not_newer_than_a_verified_one_is_ignored() throws Exception {
         counting(10);
         SnapshotStore.Id same = tried(10);
         assertThat(store().onTrial(1)).isNull();
@@ -134,18 +134,21 @@ class SnapshotLifeTest {
     }
 
     @Test
-    void one_on_trial_makes_room_for_the_next_only_if_one_that_counts_is_known_to_be_whole() throws Exception {
+    void an_unverified_snapshot_is_deleted_for_a_new_one_only_if_a_verified_one_is_known_to_be_intact()
+            throws Exception {
         SnapshotStore.Id counts = counting(10);
         tried(20);
         restart();
         store().create(1, 30).close();
-        assertThat(kinds(disk)).as("not read in this life").containsExactly("10.snap", "20.snap.trial");
+        assertThat(kinds(disk))
+                .as("the verified snapshot has not been read since the restart")
+                .containsExactly("10.snap", "20.snap.trial");
 
         Snapshots.read(storage, counts);
         disk.unreadable = files(disk).get(0);
         assertThatThrownBy(() -> store().open(counts)).hasMessageStartingWith("IO_FAILED");
         store().create(1, 30).close();
-        assertThat(kinds(disk)).as("not readable now").containsExactly("10.snap", "20.snap.trial");
+        assertThat(kinds(disk)).as("the verified snapshot is unreadable").containsExactly("10.snap", "20.snap.trial");
 
         disk.unreadable = "";
         assertThat(store().readAgain(1)).isEqualTo(counts);
@@ -154,10 +157,10 @@ class SnapshotLifeTest {
         assertThat(disk.openFiles).isZero();
     }
 
-    /** The sizes are those of "Snapshot file" in docs/internals/storage.md. */
+    /** The sizes are from "Snapshot file" in docs/internals/storage.md. */
     @ParameterizedTest
     @ValueSource(ints = {0, 1})
-    void one_of_whole_chunks_has_no_more_of_them_and_replaces_an_older_one_when_it_was_read(int chunks)
+    void a_snapshot_of_full_chunks_has_no_extra_chunk_and_replaces_an_older_one_once_it_is_read(int chunks)
             throws Exception {
         counting(4);
         String older = files(disk).get(0);
@@ -173,7 +176,7 @@ class SnapshotLifeTest {
     }
 
     @Test
-    void one_that_cannot_be_opened_for_a_moment_is_not_taken_for_missing() throws Exception {
+    void a_snapshot_that_temporarily_cannot_be_opened_is_not_treated_as_missing() throws Exception {
         SnapshotStore.Id id = counting(5);
         String file = files(disk).get(0);
         restart();
@@ -189,9 +192,9 @@ class SnapshotLifeTest {
         assertThat(store().readAgain(1)).isEqualTo(id);
     }
 
-    /** Whoever can write to the disk can make the checksum right, but not the chunk. */
+    /** An attacker with write access to the disk can fix the checksum, but cannot forge the chunk. */
     @Test
-    void a_chunk_that_was_changed_without_the_key_counts_as_damaged() throws Exception {
+    void a_chunk_that_was_modified_without_the_key_is_reported_as_corrupt() throws Exception {
         storage.close();
         try (FileStorage encrypted = storage.withKeys(new Keys("2025"))) {
             encrypted.open(NODE, FOUNDING);
@@ -206,7 +209,7 @@ class SnapshotLifeTest {
     }
 
     @Test
-    void those_of_a_group_that_has_left_go_when_nobody_reads_them() throws Exception {
+    void the_snapshots_of_a_removed_group_are_deleted_once_they_have_no_reader() throws Exception {
         SnapshotStore.Reader reader = requireNonNull(store().open(counting(10)));
         tried(20);
         commit(storage, 2, 7, content(7, 100));
@@ -217,7 +220,7 @@ class SnapshotLifeTest {
     }
 
     @Test
-    void a_writer_that_is_closed_leaves_nothing_and_takes_nothing() throws Exception {
+    void a_closed_writer_leaves_no_file_and_rejects_writes() throws Exception {
         SnapshotStore.Writer writer = store().create(1, 5);
         writer.write(new byte[10], 3, 7);
         assertThat(writer.position()).isEqualTo(7);
@@ -227,7 +230,7 @@ class SnapshotLifeTest {
     }
 
     @Test
-    void there_is_no_group_0_no_slot_0_and_no_read_of_nothing() throws Exception {
+    void group_0_slot_0_and_a_read_of_zero_bytes_are_rejected() throws Exception {
         assertThatIllegalArgumentException().isThrownBy(() -> store().create(0, 1));
         assertThatIllegalArgumentException().isThrownBy(() -> store().create(1, 0));
         SnapshotStore.Reader reader = requireNonNull(store().open(counting(1)));
@@ -235,7 +238,7 @@ class SnapshotLifeTest {
     }
 
     @Test
-    void a_store_that_is_closed_does_not_touch_the_directory_which_another_may_have_by_now() throws Exception {
+    void a_closed_store_does_not_access_the_directory() throws Exception {
         SnapshotStore store = store();
         SnapshotStore.Reader reader = requireNonNull(store.open(counting(10)));
         SnapshotStore.Id id = tried(20);
@@ -260,7 +263,7 @@ class SnapshotLifeTest {
     }
 
     @Test
-    void a_commit_during_which_the_store_is_closed_fails_and_leaves_nothing() throws Exception {
+    void a_commit_during_which_the_store_is_closed_fails_and_leaves_no_file() throws Exception {
         SnapshotStore.Writer writer = store().create(1, 5);
         disk.beforeNextForce = storage::close;
         assertThatThrownBy(writer::commit).isInstanceOf(StorageException.class).hasMessageContaining("closed");

@@ -15,7 +15,9 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Whatever happens to the file of a snapshot at rest: its content, or {@code DAMAGED}; never other bytes. */
+/**
+ * Checks that reading a corrupted snapshot file returns its content or fails with {@code DAMAGED}, never other bytes.
+ */
 class SnapshotRotTest {
     private static final int BYTES = 2 * SnapshotLayout.CHUNK_BYTES + 1234;
     private static final byte[] CONTENT = content(1, BYTES);
@@ -41,17 +43,19 @@ class SnapshotRotTest {
                 .orElseThrow();
     }
 
-    /** Asserts that a change of the file is found. */
+    /** Asserts that a change to the file is detected. */
     private void assertFound(String what, UnaryOperator<byte[]> change) throws StorageException {
         byte[] before = disk.bytes(file);
         byte[] after = change.apply(before.clone());
-        assertThat(Arrays.equals(before, after)).as(what + " changes nothing").isFalse();
+        assertThat(Arrays.equals(before, after))
+                .as(what + " must change the file")
+                .isFalse();
         disk.put(file, after);
         try (FileStorage storage = Fixture.with(keys, Fixture.on(disk))) {
             Fixture.start(storage);
             SnapshotStore.Id id = storage.snapshots().latest(1);
-            throw new AssertionError(
-                    what + ": not found, " + (id == null ? "nothing is there" : "read " + read(storage, id).length));
+            throw new AssertionError(what + ": not detected, "
+                    + (id == null ? "no snapshot found" : "read " + read(storage, id).length));
         } catch (StorageException e) {
             assertThat(e.code()).as(what).isEqualTo(Code.DAMAGED);
             assertThat(e).hasMessageContaining(file);
@@ -61,7 +65,7 @@ class SnapshotRotTest {
     }
 
     @Test
-    void a_bit_that_is_flipped_anywhere() throws Exception {
+    void a_flipped_bit_at_any_offset_is_detected() throws Exception {
         int size = disk.bytes(file).length;
         for (int at = 0; at < size; at += isNearABorder(at, size) ? 1 : 397) {
             int place = at;
@@ -74,7 +78,7 @@ class SnapshotRotTest {
 
     @Test
     @Tag("long")
-    void a_bit_that_is_flipped_anywhere_in_an_encrypted_one() throws Exception {
+    void a_flipped_bit_at_any_offset_of_an_encrypted_snapshot_is_detected() throws Exception {
         keys = new Keys("2025");
         disk.remove(file);
         write();
@@ -95,14 +99,14 @@ class SnapshotRotTest {
     }
 
     @Test
-    void a_cut_anywhere_and_bytes_behind_the_end() throws Exception {
+    void a_truncated_or_extended_file_is_detected() throws Exception {
         int size = disk.bytes(file).length;
         for (int left = 0; left < size; left += isNearABorder(left, size) ? 1 : 997) {
             int length = left;
             assertFound("cut at " + left, bytes -> Arrays.copyOf(bytes, length));
         }
-        assertFound("one byte more", bytes -> Arrays.copyOf(bytes, size + 1));
-        assertFound("a page more", bytes -> Arrays.copyOf(bytes, size + 4096));
+        assertFound("one extra byte", bytes -> Arrays.copyOf(bytes, size + 1));
+        assertFound("one extra page", bytes -> Arrays.copyOf(bytes, size + 4096));
         assertFound("twice", bytes -> {
             byte[] twice = Arrays.copyOf(bytes, 2 * size);
             System.arraycopy(bytes, 0, twice, size, size);
@@ -112,7 +116,7 @@ class SnapshotRotTest {
 
     @Tag("long")
     @Test
-    void a_sector_that_is_zero_or_from_another_place() throws Exception {
+    void a_zeroed_or_misdirected_sector_is_detected() throws Exception {
         int size = disk.bytes(file).length;
         for (int sector = 0; sector + 512 <= size; sector += 512) {
             int from = sector;
@@ -128,7 +132,7 @@ class SnapshotRotTest {
     }
 
     @Test
-    void chunks_that_were_swapped_or_come_from_another_snapshot() throws Exception {
+    void swapped_chunks_and_parts_of_another_snapshot_are_detected() throws Exception {
         assertFound("swapped chunks", bytes -> {
             byte[] first = Arrays.copyOfRange(bytes, SnapshotLayout.HEADER_BYTES, SnapshotLayout.HEADER_BYTES + CHUNK);
             System.arraycopy(bytes, SnapshotLayout.HEADER_BYTES + CHUNK, bytes, SnapshotLayout.HEADER_BYTES, CHUNK);
@@ -136,7 +140,7 @@ class SnapshotRotTest {
             return bytes;
         });
 
-        MemoryDisk again = disk.copy(); // the same group and slot, other content, then the same content
+        MemoryDisk again = disk.copy(); // the same group and slot, with different content
         try (FileStorage storage = Fixture.on(again)) {
             Fixture.start(storage);
             commit(storage, 1, 77, content(2, BYTES));
@@ -150,12 +154,12 @@ class SnapshotRotTest {
             });
         }
         assertFound("all of another snapshot under this name", bytes -> other.clone());
-        assertFound("the head of this one, the rest of another", bytes -> {
+        assertFound("the header of this snapshot with the rest of another", bytes -> {
             byte[] mixed = other.clone();
             System.arraycopy(bytes, 0, mixed, 0, SnapshotLayout.HEADER_BYTES);
             return mixed;
         });
-        assertFound("the trailer of another", bytes -> {
+        assertFound("the trailer of another snapshot", bytes -> {
             int trailer = bytes.length - SnapshotLayout.TRAILER_BYTES;
             System.arraycopy(other, trailer, bytes, trailer, SnapshotLayout.TRAILER_BYTES);
             return bytes;
@@ -163,7 +167,7 @@ class SnapshotRotTest {
     }
 
     @Test
-    void the_file_under_the_name_of_another_group_or_slot() throws Exception {
+    void a_file_renamed_to_another_group_or_slot_is_detected() throws Exception {
         byte[] bytes = disk.bytes(file);
         for (String name : new String[] {file.replace("snapshot-1-", "snapshot-2-"), file.replace("-77-", "-78-")}) {
             MemoryDisk renamed = disk.copy();
