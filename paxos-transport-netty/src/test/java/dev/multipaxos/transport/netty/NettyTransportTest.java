@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Transports in one process, connected over the loopback. */
+/** Tests transports in one process that are connected over the loopback interface. */
 @Timeout(60)
 @Tag("long")
 class NettyTransportTest extends LeakChecked {
@@ -67,7 +67,7 @@ class NettyTransportTest extends LeakChecked {
     }
 
     @Test
-    void the_largest_frame_arrives_unchanged_and_a_larger_one_is_the_callers_mistake() throws IOException {
+    void the_largest_frame_arrives_unchanged_and_sending_a_larger_one_throws() throws IOException {
         try (FakeNode one = FakeNode.started(1);
                 FakeNode two = FakeNode.started(2)) {
             one.connectTo(two);
@@ -89,7 +89,7 @@ class NettyTransportTest extends LeakChecked {
     }
 
     @Test
-    void a_hundred_thousand_small_frames_arrive_in_fewer_bursts() throws IOException {
+    void many_small_frames_are_delivered_in_batches() throws IOException {
         try (FakeNode one = FakeNode.started(1);
                 FakeNode two = FakeNode.started(2)) {
             one.connectTo(two);
@@ -107,7 +107,7 @@ class NettyTransportTest extends LeakChecked {
     }
 
     @Test
-    void the_connection_for_bulk_is_dialled_when_it_is_needed_and_closed_when_it_is_not() throws IOException {
+    void the_bulk_connection_is_opened_on_demand_and_closed_when_idle() throws IOException {
         NettyOptions options = NettyOptions.defaults().withBulkIdle(Duration.ofMillis(50));
         try (FakeNode one = FakeNode.started(1, options, FRAME_MAX);
                 FakeNode two = FakeNode.started(2, options, FRAME_MAX)) {
@@ -123,8 +123,9 @@ class NettyTransportTest extends LeakChecked {
                 long greeted = two.count("greeted", 1);
                 do {
                     idle(100);
-                } while (one.transport.sendBulk(2, Bytes.utf8("is it closed?"), Bytes.EMPTY)); // if it is, this dials
-                two.await("another greeting", () -> two.count("greeted", 1) > greeted);
+                    // Sending on a closed connection reopens it.
+                } while (one.transport.sendBulk(2, Bytes.utf8("is it closed?"), Bytes.EMPTY));
+                two.await("another handshake", () -> two.count("greeted", 1) > greeted);
             }
             assertThat(one.count("connected", 2)).isEqualTo(1);
             assertThat(one.count("disconnected", 2)).isZero();
@@ -133,7 +134,7 @@ class NettyTransportTest extends LeakChecked {
         }
     }
 
-    /** Lets a node in that dials. */
+    /** Completes the handshake with a node that has connected. */
     private static RawSocket admit(Socket dialled, byte hello) throws IOException {
         RawSocket raw = new RawSocket(dialled);
         assertThat(raw.readFrame().kind()).isEqualTo(hello);
@@ -149,7 +150,7 @@ class NettyTransportTest extends LeakChecked {
     }
 
     @Test
-    void a_heartbeat_overtakes_megabytes_that_nobody_reads() throws IOException {
+    void a_small_frame_is_not_blocked_by_unread_large_frames() throws IOException {
         NettyOptions options = NettyOptions.defaults().withPeerOutboundBytesMax(5 << 20);
         Bytes value = Bytes.wrap(new byte[100_000]);
         try (ServerSocket port = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
@@ -165,11 +166,11 @@ class NettyTransportTest extends LeakChecked {
                 };
                 Socket side = accept(port, sendsValue);
                 try (RawSocket unread = admit(side, Frame.LONG_HELLO)) {
-                    one.await("a value on the side", () -> {
+                    one.await("a value on the connection for large frames", () -> {
                         sendsValue.run();
                         return available(side) > 0;
                     });
-                    while (one.transport.send(5, Bytes.EMPTY, value)) { // ends: the queue is bounded
+                    while (one.transport.send(5, Bytes.EMPTY, value)) { // The loop ends because the queue is bounded.
                         one.transport.flush();
                     }
                     assertThat(one.send(5, "alive")).isTrue();
@@ -180,14 +181,14 @@ class NettyTransportTest extends LeakChecked {
         }
     }
 
-    /** Does something again and again until somebody dials. */
+    /** Repeats an action until a connection arrives, and returns that connection. */
     private static Socket accept(ServerSocket port, Runnable meanwhile) throws IOException {
         while (true) {
             meanwhile.run();
             try {
                 return port.accept();
             } catch (SocketTimeoutException nobody) {
-                // the test has a time-out
+                // Retry. The test's timeout limits the wait.
             }
         }
     }
@@ -201,7 +202,7 @@ class NettyTransportTest extends LeakChecked {
     }
 
     @Test
-    void a_node_that_knows_of_no_connection_for_long_frames_gets_them_on_the_ordinary_one() throws IOException {
+    void large_frames_use_the_main_connection_if_the_peer_does_not_support_a_separate_one() throws IOException {
         Bytes value = Bytes.wrap(new byte[100_000]);
         try (ServerSocket port = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
                 FakeNode one = FakeNode.started(1)) {
@@ -218,17 +219,17 @@ class NettyTransportTest extends LeakChecked {
     }
 
     @Test
-    void long_frames_between_nodes_go_on_a_connection_of_their_own() throws IOException {
+    void large_frames_between_nodes_use_a_separate_connection() throws IOException {
         try (FakeNode one = FakeNode.started(1);
                 FakeNode two = FakeNode.started(2)) {
             one.connectTo(two);
-            one.await("another greeting", () -> {
+            one.await("another handshake", () -> {
                 one.transport.send(2, Bytes.EMPTY, Bytes.wrap(new byte[100_000]));
                 one.transport.flush();
                 return two.count("greeted", 1) == 2;
             });
             assertThat(one.send(2, "short")).isTrue();
-            two.await("the short one", () -> two.texts("peer", 1).contains("short"));
+            two.await("the short frame", () -> two.texts("peer", 1).contains("short"));
             assertThat(one.count("connected", 2)).isEqualTo(1);
         }
     }
@@ -242,14 +243,14 @@ class NettyTransportTest extends LeakChecked {
     }
 
     @Test
-    void nothing_leaves_before_the_flush_and_everything_with_it() throws IOException {
+    void frames_are_sent_only_on_flush() throws IOException {
         try (FakeNode one = FakeNode.started(1);
                 FakeNode two = FakeNode.started(2)) {
             one.connectTo(two);
             one.transport.send(2, Bytes.utf8("a"), Bytes.EMPTY);
-            two.connectTo(one); // something else goes to and fro meanwhile
+            two.connectTo(one); // Other traffic must not flush the queued frame.
             two.send(1, "x");
-            one.await("a frame from two", () -> one.happened("peer", 2));
+            one.await("a frame from node 2", () -> one.happened("peer", 2));
             assertThat(two.frames).isZero();
 
             one.transport.send(2, Bytes.utf8("b"), Bytes.EMPTY);
@@ -261,7 +262,7 @@ class NettyTransportTest extends LeakChecked {
     }
 
     @Test
-    void a_turn_that_says_more_than_one_buffer_holds_keeps_its_order() throws IOException {
+    void frames_keep_their_order_when_one_flush_spans_several_buffers() throws IOException {
         try (FakeNode one = FakeNode.started(1);
                 FakeNode two = FakeNode.started(2)) {
             one.connectTo(two);
@@ -274,7 +275,7 @@ class NettyTransportTest extends LeakChecked {
             two.await("all frames", () -> two.frames == 100);
             int i = 0;
             List<FakeNode.Event> events;
-            synchronized (two) { // a greeting may still come
+            synchronized (two) { // A handshake event may still be added.
                 events = List.copyOf(two.events);
             }
             for (FakeNode.Event event : events) {
@@ -289,13 +290,13 @@ class NettyTransportTest extends LeakChecked {
     }
 
     @Test
-    void a_restarted_node_is_found_again() throws IOException {
+    void a_node_reconnects_to_a_restarted_peer() throws IOException {
         try (FakeNode one = FakeNode.started(1)) {
             FakeNode two = FakeNode.started(2);
             one.connectTo(two);
             int port = two.port;
             two.stop();
-            one.await("the loss", () -> one.happened("disconnected", 2));
+            one.await("the disconnect", () -> one.happened("disconnected", 2));
             assertThat(one.send(2, "lost")).isFalse();
 
             try (FakeNode again = new FakeNode(2, NettyOptions.defaults())) {
@@ -309,24 +310,24 @@ class NettyTransportTest extends LeakChecked {
     }
 
     @Test
-    void a_node_that_dials_us_is_dialled_without_waiting_for_the_pause() throws IOException {
+    void an_inbound_connection_from_a_peer_ends_the_reconnect_backoff() throws IOException {
         NettyOptions patient = NettyOptions.defaults().withReconnect(Duration.ofMinutes(10), Duration.ofMinutes(10));
         try (FakeNode one = FakeNode.started(1, patient, FRAME_MAX);
                 FakeNode two = FakeNode.started(2)) {
             int port = two.port;
             two.stop();
             one.transport.connect(2, "127.0.0.1:" + port);
-            one.await("the failed dial", () -> one.log("cannot be reached"));
+            one.await("the failed connection attempt", () -> one.log("cannot be reached"));
             try (FakeNode again = new FakeNode(2, NettyOptions.defaults())) {
                 again.port = again.transport.start("127.0.0.1:" + port, FRAME_MAX, again);
                 again.connectTo(one);
-                one.await("the connection back", () -> one.happened("connected", 2));
+                one.await("the connection in the other direction", () -> one.happened("connected", 2));
             }
         }
     }
 
     @Test
-    void a_node_that_has_moved_is_dialled_at_its_new_address() throws IOException {
+    void a_node_connects_to_the_new_address_of_a_peer() throws IOException {
         try (FakeNode one = FakeNode.started(1);
                 FakeNode old = FakeNode.started(2);
                 FakeNode moved = FakeNode.started(2)) {
@@ -338,7 +339,7 @@ class NettyTransportTest extends LeakChecked {
         }
     }
 
-    /** {@return whether somebody dials within a moment} */
+    /** {@return whether a connection arrives within 200 ms} */
     private static boolean isDialled(ServerSocket port) throws IOException {
         port.setSoTimeout(200);
         try {
@@ -352,7 +353,7 @@ class NettyTransportTest extends LeakChecked {
     }
 
     @Test
-    void a_node_that_is_disconnected_while_it_is_dialled_is_dialled_no_more() throws IOException {
+    void disconnect_stops_connection_attempts_in_every_state() throws IOException {
         NettyOptions quick = NettyOptions.defaults().withReconnect(Duration.ofMillis(5), Duration.ofMillis(20));
         try (ServerSocket port = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
                 FakeNode one = FakeNode.started(1, quick, FRAME_MAX)) {
@@ -365,10 +366,10 @@ class NettyTransportTest extends LeakChecked {
             assertThat(isDialled(port)).isFalse();
 
             one.transport.connect(5, address);
-            port.accept().close(); // and now it waits before it dials again
+            port.accept().close(); // The node now waits before it reconnects.
             one.transport.disconnect(5);
             while (isDialled(port)) {
-                // it was quicker
+                // Drain the attempts that started before the disconnect.
             }
             one.transport.connect(5, address);
             try (RawSocket admitted = admit(port.accept(), Frame.HELLO)) {
@@ -378,14 +379,14 @@ class NettyTransportTest extends LeakChecked {
                 assertThat(one.transport.sendBulk(5, Bytes.EMPTY, Bytes.EMPTY)).isFalse();
                 assertThat(admitted.isClosed()).isTrue();
             }
-            one.await("the loss", () -> one.happened("disconnected", 5));
+            one.await("the disconnect", () -> one.happened("disconnected", 5));
             assertThat(isDialled(port)).isFalse();
             assertThat(one.log("dialling")).isFalse();
         }
     }
 
     @Test
-    void an_address_that_cannot_be_bound_is_named() throws IOException {
+    void a_bind_error_names_the_address() throws IOException {
         try (FakeNode one = FakeNode.started(1);
                 NettyTransport other = NettyTransport.tcp()) {
             assertThatThrownBy(() -> other.start(one.address(), FRAME_MAX, one))
@@ -395,7 +396,7 @@ class NettyTransportTest extends LeakChecked {
     }
 
     @Test
-    void misuse_is_told_at_once() throws IOException {
+    void invalid_use_of_the_transport_fails_immediately() throws IOException {
         NettyTransport transport = NettyTransport.tcp();
         assertThat(transport.send(1, Bytes.EMPTY, Bytes.EMPTY)).isFalse();
         assertThatThrownBy(() -> transport.connect(2, "127.0.0.1:1")).isInstanceOf(IllegalStateException.class);
@@ -443,7 +444,7 @@ class NettyTransportTest extends LeakChecked {
     }
 
     @Test
-    void a_transport_is_not_closed_by_its_own_thread() throws IOException {
+    void closing_a_transport_from_its_own_thread_fails() throws IOException {
         try (FakeNode one = FakeNode.started(1);
                 FakeNode two = FakeNode.started(2)) {
             two.failsOn = frame -> {
@@ -452,20 +453,20 @@ class NettyTransportTest extends LeakChecked {
             };
             one.connectTo(two);
             one.send(2, "close yourself");
-            one.await("the complaint", () -> one.log("could not be handled"));
-            one.await("the loss", () -> one.happened("disconnected", 2));
+            one.await("the logged error", () -> one.log("could not be handled"));
+            one.await("the disconnect", () -> one.happened("disconnected", 2));
         }
     }
 
     @Test
-    void nor_while_another_thread_closes_it() throws Exception {
+    void closing_a_transport_from_its_own_thread_fails_while_another_thread_is_closing_it() throws Exception {
         try (FakeNode one = FakeNode.started(1);
                 FakeNode two = FakeNode.started(2)) {
             Thread closing = new Thread(two::stop, "closing");
             closing.setDaemon(true);
             two.failsOn = frame -> {
                 closing.start();
-                while (closing.getState() != Thread.State.WAITING) { // for the thread that runs this
+                while (closing.getState() != Thread.State.WAITING) { // The closing thread waits for the current thread.
                     Thread.onSpinWait();
                 }
                 two.stop();
@@ -473,7 +474,7 @@ class NettyTransportTest extends LeakChecked {
             };
             one.connectTo(two);
             one.send(2, "close yourself");
-            one.await("the complaint", () -> one.log("could not be handled"));
+            one.await("the logged error", () -> one.log("could not be handled"));
             closing.join();
         }
     }

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.Logger;
 
-/** Asks the transport on class paths made for it, each with the artifacts of Netty that a test names. */
+/** Runs the transport's Netty version check on class paths that each test assembles. */
 class NettyVersionTest {
 
     private static final String OLD = "4.1.130.Final";
@@ -37,7 +37,7 @@ class NettyVersionTest {
     private final List<URL> classPath = new ArrayList<>();
 
     @Test
-    void the_netty_of_these_tests_is_the_one_that_the_build_names_and_will_do() throws IOException {
+    void the_tests_run_on_the_netty_version_of_the_build_and_it_is_accepted() throws IOException {
         assertThat(NettyVersion.class.getClassLoader().getResource("io/netty/util/Version.class"))
                 .asString()
                 .contains(System.getProperty("netty.version", ""));
@@ -45,7 +45,7 @@ class NettyVersionTest {
     }
 
     @Test
-    void both_lines_will_do() throws IOException {
+    void netty_4_1_and_4_2_are_accepted() throws IOException {
         for (String version : List.of(OLD, NEW)) {
             classPath.clear();
             addAll(version);
@@ -54,7 +54,7 @@ class NettyVersionTest {
     }
 
     @Test
-    void without_netty_all_that_is_missing_is_named() {
+    void without_netty_the_error_lists_all_missing_artifacts() {
         assertThatThrownBy(this::check)
                 .isInstanceOf(IOException.class)
                 .hasMessageContaining("netty-common, netty-buffer, ")
@@ -63,13 +63,13 @@ class NettyVersionTest {
     }
 
     @Test
-    void one_artifact_that_is_missing_is_named() throws IOException {
+    void the_error_names_a_single_missing_artifact() throws IOException {
         addAll(NEW, "netty-codec");
         assertThatThrownBy(this::check).hasMessageContaining("of which netty-codec is not on the path");
     }
 
     @Test
-    void what_is_too_old_is_named_with_the_oldest_that_will_do() throws IOException {
+    void the_error_for_an_outdated_artifact_names_the_minimum_version() throws IOException {
         addAll("4.1.9.Final");
         assertThatThrownBy(this::check)
                 .hasMessageContaining("netty-common 4.1.9.Final")
@@ -78,7 +78,7 @@ class NettyVersionTest {
     }
 
     @Test
-    void two_lines_that_do_not_work_together_are_named() throws IOException {
+    void the_error_for_an_incompatible_mix_of_4_1_and_4_2_names_the_versions() throws IOException {
         add("netty-common", OLD);
         addAll(NEW, "netty-common");
         assertThatThrownBy(this::check)
@@ -88,7 +88,7 @@ class NettyVersionTest {
     }
 
     @Test
-    void other_mixtures_work() throws IOException {
+    void a_compatible_mix_of_versions_is_accepted() throws IOException {
         add("netty-common", "4.2.9.Final");
         add("netty-handler", OLD);
         addAll(NEW, "netty-common", "netty-handler");
@@ -96,7 +96,7 @@ class NettyVersionTest {
     }
 
     @Test
-    void one_jar_with_everything_does_not_tell_its_version_and_will_do() throws IOException {
+    void a_fat_jar_without_netty_version_information_is_accepted() throws IOException {
         for (Artifact artifact : NettyVersion.NEEDED) {
             add(artifact, "The application", "1.0");
         }
@@ -119,7 +119,7 @@ class NettyVersionTest {
         }
     }
 
-    /** Makes a jar as Netty's are, of one class. */
+    /** Creates a jar with one class and a manifest like Netty's. */
     private void add(Artifact artifact, String title, String version) throws IOException {
         Manifest manifest = new Manifest();
         manifest.getMainAttributes().put(Attributes.Name.MANIFEST_VERSION, "1.0");
@@ -136,13 +136,13 @@ class NettyVersionTest {
         classPath.add(jar.toUri().toURL());
     }
 
-    /** Asks a transport that sees nothing but the class path, the library, and what that needs beside Netty. */
+    /** Runs the check in a class loader that sees only the test's jars, the library and its other dependencies. */
     private void check() throws Exception {
         List<URL> path = new ArrayList<>(classPath);
         Stream.of(NettyTransport.class, PaxosNode.class, Logger.class)
                 .map(its -> its.getProtectionDomain().getCodeSource().getLocation())
                 .forEach(path::add);
-        // no parent: the platform's loader finds what is on this test's module path
+        // The loader has no parent, because the platform loader would find the classes on this test's module path.
         try (URLClassLoader application = new URLClassLoader(path.toArray(new URL[0]), null)) {
             Class<?> its = application.loadClass(NettyTransport.class.getName());
             Object transport = its.getMethod("tcp").invoke(null);

@@ -30,7 +30,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** The client against members that share one memory, and misbehave. */
+/** Tests the client against a fake cluster whose members misbehave. */
 @Timeout(90)
 @Tag("long")
 class PaxosClientTest extends LeakChecked {
@@ -70,7 +70,10 @@ class PaxosClientTest extends LeakChecked {
         }
     }
 
-    /** A deadline that passes just when the command is on its way, or before anybody was asked, cannot tell that disks are full. */
+    /**
+     * Proposes until a call fails with DiskFull. A call cannot report full disks if its deadline passes while the
+     * command is in flight or before any member was contacted.
+     */
     private static Throwable diskFull(PaxosClient<String, String> client) throws Exception {
         Throwable why = failure(client.propose("refused", Duration.ofMillis(500)));
         while (!(why instanceof PaxosException.DiskFull)) {
@@ -85,7 +88,7 @@ class PaxosClientTest extends LeakChecked {
     }
 
     @Test
-    void a_command_is_answered_and_the_session_is_closed_in_the_end() throws Exception {
+    void commands_return_results_and_close_ends_the_session() throws Exception {
         try (PaxosClient<String, String> client = builder(1).start()) {
             assertThat(cluster.opened).isZero();
             assertThat(client.propose("a").get()).isEqualTo("a#1");
@@ -100,7 +103,7 @@ class PaxosClientTest extends LeakChecked {
     }
 
     @Test
-    void commands_are_numbered_and_say_which_answers_have_arrived() throws Exception {
+    void commands_have_sequence_numbers_and_acknowledge_earlier_results() throws Exception {
         try (PaxosClient<String, String> client = builder(1).start()) {
             for (int i = 1; i <= 5; i++) {
                 client.propose("" + i).get();
@@ -114,14 +117,14 @@ class PaxosClientTest extends LeakChecked {
     }
 
     @Test
-    void what_is_submitted_together_leaves_in_few_frames() throws Exception {
+    void concurrent_commands_are_batched_into_few_frames() throws Exception {
         try (PaxosClient<String, String> client =
                 builder(1).inFlight(20_000, 64 << 20).start()) {
             client.propose("first").get();
             long before = cluster.frames;
             List<CompletableFuture<String>> calls = new ArrayList<>();
             for (int i = 0; i < 20_000; i++) {
-                calls.add(client.propose("command " + i)); // more than the session's window: the rest waits here
+                calls.add(client.propose("command " + i)); // Commands beyond the session window wait in the client.
             }
             for (CompletableFuture<String> call : calls) {
                 call.get(60, TimeUnit.SECONDS);
@@ -169,12 +172,12 @@ class PaxosClientTest extends LeakChecked {
     }
 
     @Test
-    void while_no_leader_is_known_calls_wait() throws Exception {
+    void calls_wait_until_a_leader_is_known() throws Exception {
         cluster.lead(0);
         try (PaxosClient<String, String> client = builder(1, 2).start()) {
             CompletableFuture<String> call = client.propose("a");
             CompletableFuture<String> read = client.read(Consistency.LINEARIZABLE, "size");
-            await("some tries", () -> cluster.frames >= 8);
+            await("several attempts", () -> cluster.frames >= 8);
             assertThat(call).isNotDone();
             cluster.lead(2);
             assertThat(call.get()).isEqualTo("a#1");
@@ -184,18 +187,18 @@ class PaxosClientTest extends LeakChecked {
     }
 
     @Test
-    void a_lost_answer_is_asked_for_again_and_nothing_is_executed_twice() throws Exception {
+    void a_command_is_retried_after_a_lost_response_and_executed_once() throws Exception {
         try (PaxosClient<String, String> client = builder(1, 2, 3).start()) {
             client.propose("a").get();
             cluster.member(1).manner = Manner.EXECUTES_IN_SILENCE;
             CompletableFuture<String> call = client.propose("b");
-            await("its execution", () -> cluster.executed.size() == 2);
+            await("the command to be executed", () -> cluster.executed.size() == 2);
             cluster.member(1).manner = Manner.ANSWERS;
             assertThat(call.get()).isEqualTo("b#2");
 
             cluster.member(1).manner = Manner.EXECUTES_IN_SILENCE;
             CompletableFuture<String> other = client.propose("c");
-            await("its execution", () -> cluster.executed.size() == 3);
+            await("the command to be executed", () -> cluster.executed.size() == 3);
             cluster.lead(2);
             assertThat(other.get()).isEqualTo("c#3");
         }
@@ -203,7 +206,7 @@ class PaxosClientTest extends LeakChecked {
     }
 
     @Test
-    void a_member_that_restarts_is_found_again_with_everything_open() throws Exception {
+    void pending_commands_complete_after_the_member_restarts() throws Exception {
         try (PaxosClient<String, String> client = builder(1).start()) {
             client.propose("a").get();
             cluster.member(1).manner = Manner.EXECUTES_IN_SILENCE;
@@ -211,7 +214,7 @@ class PaxosClientTest extends LeakChecked {
             for (int i = 0; i < 100; i++) {
                 calls.add(client.propose("b" + i));
             }
-            await("their execution", () -> cluster.executed.size() == 101);
+            await("the commands to be executed", () -> cluster.executed.size() == 101);
             cluster.restart(1);
             for (int i = 0; i < 100; i++) {
                 assertThat(calls.get(i).get()).startsWith("b" + i + "#");
@@ -221,7 +224,7 @@ class PaxosClientTest extends LeakChecked {
     }
 
     @Test
-    void answers_may_come_late_twice_and_in_any_order() throws Exception {
+    void late_duplicate_and_reordered_responses_are_tolerated() throws Exception {
         cluster.member(1).manner = Manner.ANSWERS;
         try (PaxosClient<String, String> client = builder(1).start()) {
             client.propose("first").get();
@@ -239,25 +242,25 @@ class PaxosClientTest extends LeakChecked {
     }
 
     @Test
-    void an_unknown_outcome_is_asked_for_again() throws Exception {
+    void a_command_with_an_unknown_outcome_is_retried() throws Exception {
         try (PaxosClient<String, String> client = builder(1).start()) {
             client.propose("a").get();
             cluster.member(1).manner = Manner.SAYS_UNKNOWN;
             CompletableFuture<String> call = client.propose("b");
             long before = cluster.frames;
-            await("another try", () -> cluster.frames >= before + 2);
+            await("another attempt", () -> cluster.frames >= before + 2);
             cluster.member(1).manner = Manner.ANSWERS;
             assertThat(call.get()).isEqualTo("b#2");
         }
     }
 
     @Test
-    void a_member_that_has_stopped_is_left() throws Exception {
+    void the_client_fails_over_from_a_stopped_member() throws Exception {
         try (PaxosClient<String, String> client = builder(1, 2).start()) {
             client.propose("a").get();
             cluster.member(1).manner = Manner.HAS_STOPPED;
             CompletableFuture<String> call = client.propose("b");
-            await("its execution", () -> cluster.executed.size() == 2);
+            await("the command to be executed", () -> cluster.executed.size() == 2);
             cluster.lead(2);
             assertThat(call.get()).isEqualTo("b#2");
         }
@@ -265,7 +268,7 @@ class PaxosClientTest extends LeakChecked {
     }
 
     @Test
-    void an_expired_session_is_told_and_replaced_and_nothing_is_repeated() throws Exception {
+    void an_expired_session_is_reported_and_replaced_without_repeating_a_command() throws Exception {
         try (PaxosClient<String, String> client = builder(1).start()) {
             client.propose("a").get();
             cluster.expireSessions();
@@ -276,7 +279,7 @@ class PaxosClientTest extends LeakChecked {
 
             cluster.member(1).manner = Manner.EXECUTES_IN_SILENCE;
             CompletableFuture<String> lost = client.propose("d");
-            await("its execution", () -> cluster.executed.size() == 3);
+            await("the command to be executed", () -> cluster.executed.size() == 3);
             cluster.expireSessions();
             cluster.member(1).manner = Manner.ANSWERS;
             Throwable second = failure(lost);
@@ -295,18 +298,18 @@ class PaxosClientTest extends LeakChecked {
             await("keep-alives", () -> cluster.keptAlive >= 3);
             cluster.expireSessions();
             await(
-                    "the news",
+                    "a keep-alive for the expired session",
                     () -> cluster.commands.stream()
                                     .filter(c -> c.kind() == Command.Kind.KEEP_ALIVE)
                                     .count()
                             > cluster.keptAlive);
-            client.read(Consistency.LINEARIZABLE, "size").get(); // its answer comes behind the news
+            client.read(Consistency.LINEARIZABLE, "size").get(); // This response arrives after the expiry notice.
             assertThat(client.propose("b").get()).isEqualTo("b#2");
         }
     }
 
     @Test
-    void a_full_member_refuses_definitely() throws Exception {
+    void an_overloaded_member_rejects_a_command_without_executing_it() throws Exception {
         try (PaxosClient<String, String> client = builder(1).start()) {
             client.propose("a").get();
             cluster.member(1).manner = Manner.IS_OVERLOADED;
@@ -321,13 +324,13 @@ class PaxosClientTest extends LeakChecked {
     }
 
     @Test
-    void where_no_disk_has_room_the_deadline_says_so_and_whoever_has_room_again_is_found() throws Exception {
+    void when_all_disks_are_full_calls_fail_with_disk_full_until_a_member_has_space_again() throws Exception {
         try (PaxosClient<String, String> client = builder(1).start()) {
             client.propose("before").get();
             cluster.members.values().forEach(member -> member.manner = Manner.IS_FULL);
             int greeted = cluster.member(2).greeted;
             CompletableFuture<String> patient = client.propose("patient");
-            await("another member to be asked", () -> cluster.member(2).greeted > greeted);
+            await("a connection to another member", () -> cluster.member(2).greeted > greeted);
             assertThat(diskFull(client))
                     .isInstanceOfSatisfying(
                             PaxosException.DiskFull.class,
@@ -341,7 +344,7 @@ class PaxosClientTest extends LeakChecked {
     }
 
     @Test
-    void a_client_that_has_no_session_is_told_of_full_disks_too() throws Exception {
+    void a_client_without_a_session_also_gets_disk_full() throws Exception {
         cluster.members.values().forEach(member -> member.manner = Manner.IS_FULL);
         try (PaxosClient<String, String> client = builder(1, 2, 3, 4).start()) {
             assertThat(diskFull(client)).hasMessageContaining(" is full");
@@ -349,7 +352,7 @@ class PaxosClientTest extends LeakChecked {
     }
 
     @Test
-    void a_cluster_of_one_whose_disk_is_full_refuses_at_once_and_takes_commands_when_it_has_room() throws Exception {
+    void a_single_node_with_a_full_disk_rejects_commands_immediately_until_it_has_space() throws Exception {
         try (FakeCluster alone = new FakeCluster(1);
                 PaxosClient<String, String> client = PaxosClient.builder(Codec.utf8(), Codec.utf8())
                         .servers(alone.address(1))
@@ -363,7 +366,7 @@ class PaxosClientTest extends LeakChecked {
             client.propose("a").get(60, TimeUnit.SECONDS);
             alone.member(1).manner = Manner.EXECUTES_IN_SILENCE;
             CompletableFuture<String> unanswered = client.propose("b");
-            alone.await("its execution", () -> alone.executed.size() == 2);
+            alone.await("the command to be executed", () -> alone.executed.size() == 2);
             alone.member(1).manner = Manner.IS_FULL;
             for (int i = 0; i < 5; i++) {
                 assertThat(failure(client.propose("refused"))).isInstanceOf(PaxosException.DiskFull.class);
@@ -374,7 +377,7 @@ class PaxosClientTest extends LeakChecked {
     }
 
     @Test
-    void a_command_that_no_member_takes_fails_definitely_and_alone() throws Exception {
+    void an_invalid_command_fails_as_not_executed_without_affecting_other_commands() throws Exception {
         try (PaxosClient<String, String> client = builder(1).start()) {
             CompletableFuture<String> before = client.propose("a");
             CompletableFuture<String> refused = client.propose("nonsense");
@@ -388,7 +391,7 @@ class PaxosClientTest extends LeakChecked {
     }
 
     @Test
-    void a_deadline_of_for_ever_is_none_that_overflows() throws Exception {
+    void a_very_long_deadline_does_not_overflow() throws Exception {
         try (PaxosClient<String, String> client = builder(1).inFlight(1, 1_000).start()) {
             for (int i = 1; i <= 3; i++) {
                 assertThat(client.propose("a", Duration.ofSeconds(Long.MAX_VALUE))
@@ -399,7 +402,7 @@ class PaxosClientTest extends LeakChecked {
     }
 
     @Test
-    void what_is_open_is_bounded_by_count_and_bytes() throws Exception {
+    void pending_calls_are_limited_by_count_and_bytes() throws Exception {
         cluster.member(1).manner = Manner.IGNORES;
         try (PaxosClient<String, String> client = builder(1).inFlight(3, 1_000).start()) {
             List<CompletableFuture<String>> open =
@@ -418,7 +421,7 @@ class PaxosClientTest extends LeakChecked {
     }
 
     @Test
-    void a_deadline_tells_whether_the_command_ever_left() throws Exception {
+    void a_timeout_reports_whether_the_command_may_have_been_executed() throws Exception {
         try (PaxosClient<String, String> client = builder(1).start()) {
             client.propose("a").get();
             cluster.member(1).manner = Manner.IGNORES;
@@ -432,7 +435,7 @@ class PaxosClientTest extends LeakChecked {
             cluster.lead(2);
             cluster.leaderIsKnown = false;
             cluster.member(2).transport.close();
-            // each is refused again and again; a deadline may find some of them on the way, but not all
+            // Each command is refused repeatedly. Some may be in flight when their deadline passes, but not all.
             List<CompletableFuture<String>> refused = new ArrayList<>();
             for (int i = 0; i < 50; i++) {
                 refused.add(client.propose("c" + i, Duration.ofMillis(300 + 20 * i)));
@@ -452,7 +455,7 @@ class PaxosClientTest extends LeakChecked {
     }
 
     @Test
-    void without_any_server_calls_end_with_what_is_wrong() throws Exception {
+    void without_a_reachable_server_a_call_fails_with_the_last_connection_error() throws Exception {
         cluster.close();
         try (PaxosClient<String, String> client = builder(1).start()) {
             assertThat(failure(client.propose("a", Duration.ofMillis(200))))
@@ -464,7 +467,7 @@ class PaxosClientTest extends LeakChecked {
     }
 
     @Test
-    void local_reads_need_no_leader_and_bad_queries_are_told() throws Exception {
+    void local_reads_need_no_leader_and_report_a_failed_query() throws Exception {
         cluster.lead(0);
         try (PaxosClient<String, String> client = builder(1).start()) {
             assertThat(client.read(Consistency.LOCAL, "size").get()).isEqualTo("size=0@1");
@@ -475,7 +478,7 @@ class PaxosClientTest extends LeakChecked {
     }
 
     @Test
-    void a_refusal_a_wrong_group_and_another_cluster_are_said_once_and_left() throws Exception {
+    void servers_that_refuse_or_serve_another_group_or_cluster_are_logged_and_skipped() throws Exception {
         cluster.member(1).refusal = "no clients today";
         cluster.member(2).group = 9;
         try (PaxosClient<String, String> client = builder(1, 2, 3).start()) {
@@ -494,16 +497,16 @@ class PaxosClientTest extends LeakChecked {
     }
 
     @Test
-    void close_ends_every_call_and_later_ones_at_once() throws Exception {
+    void close_immediately_fails_pending_and_later_calls() throws Exception {
         PaxosClient<String, String> client = builder(1).start();
         client.propose("a").get();
         cluster.member(1).manner = Manner.IGNORES;
         CompletableFuture<String> sent = client.propose("b");
         long before = cluster.frames;
-        await("its arrival", () -> cluster.frames >= before);
+        await("the command to arrive", () -> cluster.frames >= before);
         CompletableFuture<String> fromCallback = client.read(Consistency.LOCAL, "x")
                 .handle((answer, failure) -> {
-                    client.close(); // on whatever thread: it returns
+                    client.close(); // This call must return on any thread.
                     return "told";
                 });
         client.close();
@@ -513,7 +516,7 @@ class PaxosClientTest extends LeakChecked {
         client.close();
     }
 
-    /** Runs code in what is chained to an answer, on the thread that reads answers. */
+    /** Runs code in a callback of a call, on the client's I/O thread. */
     private <T> CompletableFuture<T> whenAnswered(PaxosClient<String, String> client, Callable<T> code)
             throws Exception {
         cluster.member(1).manner = Manner.IGNORES;
@@ -527,13 +530,13 @@ class PaxosClientTest extends LeakChecked {
                 throw new IllegalStateException(e);
             }
         });
-        await("its arrival", () -> cluster.frames > before);
+        await("the command to arrive", () -> cluster.frames > before);
         cluster.member(1).manner = Manner.ANSWERS;
         return result;
     }
 
     @Test
-    void to_wait_on_the_thread_that_reads_answers_fails_at_once_and_says_what_to_do_instead() throws Exception {
+    void blocking_on_a_call_on_the_io_thread_fails_immediately_and_suggests_an_alternative() throws Exception {
         try (PaxosClient<String, String> client = builder(1).start()) {
             List<Callable<String>> waits = List.of(
                     () -> client.propose("a").join(),
@@ -551,7 +554,7 @@ class PaxosClientTest extends LeakChecked {
     }
 
     @Test
-    void what_a_callback_waits_for_by_other_means_ends_at_its_deadline_and_frees_the_client() throws Exception {
+    void a_callback_that_blocks_indirectly_on_a_call_is_released_at_the_deadline_of_that_call() throws Exception {
         try (PaxosClient<String, String> client = builder(1).start()) {
             CompletableFuture<Throwable> waited = whenAnswered(
                     client,
@@ -564,8 +567,7 @@ class PaxosClientTest extends LeakChecked {
     }
 
     @Test
-    void a_callback_that_waits_for_what_was_sent_before_is_freed_too_and_so_are_the_callbacks_behind_it()
-            throws Exception {
+    void a_callback_that_blocks_on_an_earlier_call_is_released_and_later_callbacks_run() throws Exception {
         try (PaxosClient<String, String> client = builder(1).start()) {
             client.propose("session").get();
             cluster.member(1).manner = Manner.IGNORES;
@@ -590,7 +592,7 @@ class PaxosClientTest extends LeakChecked {
     }
 
     @Test
-    void an_answer_that_cannot_be_decoded_is_told_to_its_caller_whatever_was_thrown() throws Exception {
+    void an_error_thrown_while_decoding_a_result_reaches_the_caller() throws Exception {
         Codec<String> answers = Codec.of(answer -> answer.getBytes(StandardCharsets.UTF_8), bytes -> {
             throw new NoClassDefFoundError("of an answer");
         });
@@ -604,7 +606,7 @@ class PaxosClientTest extends LeakChecked {
     }
 
     @Test
-    void close_frees_a_callback_that_waits_for_a_call() throws Exception {
+    void close_releases_a_callback_that_waits_for_a_call() throws Exception {
         PaxosClient<String, String> client = builder(1).start();
         CountDownLatch waits = new CountDownLatch(1);
         CompletableFuture<Throwable> waited = whenAnswered(client, () -> {
@@ -621,7 +623,7 @@ class PaxosClientTest extends LeakChecked {
     }
 
     @Test
-    void everything_wrong_is_said_at_once() {
+    void all_invalid_settings_are_reported_in_one_exception() {
         assertThatThrownBy(() -> PaxosClient.builder(Codec.utf8(), Codec.utf8())
                         .servers("here", "localhost:0")
                         .deadline(Duration.ZERO)
@@ -643,7 +645,7 @@ class PaxosClientTest extends LeakChecked {
     }
 
     @Test
-    void misuse_is_told_at_once() throws Exception {
+    void invalid_arguments_throw_immediately() throws Exception {
         PaxosClient.Builder<Bytes, Bytes> builder = PaxosClient.builder(Codec.bytes(), Codec.bytes())
                 .servers(cluster.address(1))
                 .valueBytes(1_000);

@@ -57,7 +57,7 @@ class PeerReconnectTest implements Transport.Receiver {
         return peer;
     }
 
-    /** Lets the peer accept connections, and respond to each handshake in the given way. */
+    /** Makes the peer accept connections and respond to each handshake with the given action. */
     private void listen(Consumer<MemorySocket> onHandshake) {
         network.listeners.put(PEER, socket -> frame -> {
             if (frame.kind() != Frame.DATA) {
@@ -124,11 +124,11 @@ class PeerReconnectTest implements Transport.Receiver {
     }
 
     @Test
-    void hundreds_of_nudges_and_restarts_leave_one_retry_timer() {
+    void hundreds_of_early_reconnect_requests_and_restarts_leave_one_retry_timer() {
         Peer peer = start(OPTIONS);
         for (int i = 0; i < RECONNECTS; i++) {
             peer.nudge();
-            loop.runFor(Duration.ofNanos(i % 3 * 70_000L)); // Some arrive during a connection attempt.
+            loop.runFor(Duration.ofNanos(i % 3 * 70_000L)); // Some nudges arrive during a connection attempt.
             if (i % 5 == 0) {
                 peer.end();
             }
@@ -154,7 +154,7 @@ class PeerReconnectTest implements Transport.Receiver {
             int frames = 0;
             while (queue.offer(Bytes.EMPTY, KILOBYTE) == WriteQueue.Offer.QUEUED) {
                 if (++frames == 10 && round % 2 == 0) {
-                    queue.flush(); // These wait in the socket, and the others in the queue.
+                    queue.flush(); // These frames wait in the socket, and the others in the queue.
                 }
             }
             assertThat(frames).isEqualTo(QUEUE_BYTES / 1_024);
@@ -213,13 +213,13 @@ class PeerReconnectTest implements Transport.Receiver {
     }
 
     @Test
-    void the_limits_on_accepted_connections_are_exact_after_hundreds_have_ended_in_every_way() {
+    void inbound_connection_limits_stay_exact_after_hundreds_of_connections_have_closed() {
         NettyOptions options = OPTIONS.withClientConnectionsMax(3);
         Accepted accepted =
                 new Accepted(options, this, 16 << 10, new Complaints(NOPLogger.NOP_LOGGER), null, null, node -> {});
 
         for (int round = 0; round < RECONNECTS; round++) {
-            accept(accepted); // It never sends a handshake.
+            accept(accepted); // This connection never sends a handshake.
             for (Bytes hello : List.of(NODE, NODE, STRANGER, CLIENT, CLIENT, CLIENT, CLIENT)) {
                 accept(accepted).deliver(Frame.HELLO, hello, Bytes.EMPTY);
             }

@@ -21,7 +21,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.slf4j.LoggerFactory;
 
-/** Nodes with and without TLS, while a cluster moves from one to the other. */
+/** Tests nodes with and without TLS during a cluster's migration from plaintext to TLS. */
 @Timeout(60)
 @Tag("long")
 class PlainTooTest extends LeakChecked {
@@ -48,7 +48,7 @@ class PlainTooTest extends LeakChecked {
 
     @ParameterizedTest
     @CsvSource({"plain, both", "both, both", "both, tls"})
-    void each_stage_of_the_move_can_talk_to_the_next_one(String before, String after) throws IOException {
+    void nodes_in_adjacent_stages_of_the_tls_migration_exchange_frames(String before, String after) throws IOException {
         try (FakeNode one = started(1, before);
                 FakeNode two = started(2, after)) {
             one.connectTo(two);
@@ -60,15 +60,16 @@ class PlainTooTest extends LeakChecked {
                 assertThat(from.transport.send(to.id, longer, Bytes.EMPTY)).isTrue();
                 from.transport.flush();
                 to.await("both frames", () -> to.count("peer", from.id) == 2);
-                from.await("room for bulk", () -> from.transport.sendBulk(to.id, longer, Bytes.EMPTY));
-                to.await("the bulk", () -> to.happened("bulk", from.id));
+                from.await("space in the bulk queue", () -> from.transport.sendBulk(to.id, longer, Bytes.EMPTY));
+                to.await("the bulk frame", () -> to.happened("bulk", from.id));
             }
         }
     }
 
     @ParameterizedTest
     @CsvSource({"plain, both", "both, plain", "both, tls"})
-    void a_question_finds_its_way(String asking, String asked) throws IOException {
+    void a_one_shot_request_succeeds_between_adjacent_stages_of_the_tls_migration(String asking, String asked)
+            throws IOException {
         try (FakeNode one = started(1, asking);
                 FakeNode two = started(2, asked)) {
             CompletableFuture<String> outcome = new CompletableFuture<>();
@@ -83,7 +84,7 @@ class PlainTooTest extends LeakChecked {
                     outcome.complete("failed: " + why);
                 }
             });
-            two.await("the question", () -> outcome.isDone() || !two.clients().isEmpty());
+            two.await("the request", () -> outcome.isDone() || !two.clients().isEmpty());
             assertThat(outcome.getNow("")).isEmpty();
             two.transport.sendToClient(two.clients().get(0), Bytes.utf8("me"), Bytes.EMPTY);
             two.transport.flush();
@@ -91,9 +92,9 @@ class PlainTooTest extends LeakChecked {
         }
     }
 
-    /** Members of earlier versions take the beginning of TLS for a frame that is too large, and say nothing. */
+    /** Members of earlier versions mistake the TLS handshake for an oversized frame and close without a response. */
     @Test
-    void who_only_hangs_up_on_tls_is_dialled_without() throws IOException {
+    void a_node_falls_back_to_plaintext_if_the_peer_closes_the_connection_on_a_tls_handshake() throws IOException {
         try (FakeNode one = started(1, "both");
                 ServerSocket earlier = new ServerSocket(0, 10, InetAddress.getLoopbackAddress())) {
             one.transport.connect(2, "127.0.0.1:" + earlier.getLocalPort());
@@ -107,7 +108,7 @@ class PlainTooTest extends LeakChecked {
     }
 
     @Test
-    void a_certificate_that_is_shown_must_be_the_right_one_all_the_same() throws IOException {
+    void an_untrusted_certificate_is_refused_even_if_plaintext_is_allowed() throws IOException {
         Logger log = (Logger) LoggerFactory.getLogger(NettyTransport.class);
         Tls stranger = new Authority("another authority")
                 .sign("multipaxos://orders/node/1")
@@ -115,7 +116,7 @@ class PlainTooTest extends LeakChecked {
                 .withPlainToo(true);
         try (FakeNode one = FakeNode.started(1, NettyTransport.tls(stranger, OPTIONS));
                 FakeNode two = started(2, "both")) {
-            log.setLevel(Level.DEBUG); // tells of each of them
+            log.setLevel(Level.DEBUG); // At this level every refusal is logged.
             one.transport.connect(2, two.address());
             one.await(
                     "refusals",

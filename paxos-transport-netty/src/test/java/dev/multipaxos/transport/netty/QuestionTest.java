@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** What becomes of a question when the other side is not as it should be. */
+/** Tests one-shot requests to servers that fail or misbehave. */
 @Timeout(60)
 @Tag("long")
 class QuestionTest extends LeakChecked {
@@ -30,7 +30,7 @@ class QuestionTest extends LeakChecked {
     private static final NettyOptions PATIENT = NettyOptions.defaults().withHandshakeDeadline(Duration.ofMinutes(1));
     private static final NettyOptions HASTY = NettyOptions.defaults().withHandshakeDeadline(Duration.ofMillis(300));
 
-    /** Writes down what it is told. */
+    /** Records the outcomes of a request. */
     private static final class Told implements Answer {
         final List<String> all = new CopyOnWriteArrayList<>();
         final CountDownLatch first = new CountDownLatch(1);
@@ -67,7 +67,7 @@ class QuestionTest extends LeakChecked {
     }
 
     @AfterEach
-    void it_was_told_once() throws IOException {
+    void exactly_one_outcome_was_reported() throws IOException {
         port.close();
         assertThat(told.all).hasSize(1);
     }
@@ -76,14 +76,14 @@ class QuestionTest extends LeakChecked {
         node.transport.ask(address, CLIENT, Bytes.utf8("who are you?"), told);
     }
 
-    /** Takes the connection of the one that asks, and reads its greeting. */
+    /** Accepts the requester's connection and reads its handshake. */
     private RawSocket accept() throws IOException {
         RawSocket raw = new RawSocket(port.accept());
         assertThat(raw.readFrame()).isEqualTo(new Frame(Frame.HELLO, CLIENT));
         return raw;
     }
 
-    /** Lets the one that asks in, too, and reads its question. */
+    /** Accepts the requester's connection, completes the handshake and reads the request. */
     private RawSocket acceptQuestion() throws IOException {
         RawSocket raw = accept();
         raw.send(RawSocket.frame(Frame.HELLO, "5"));
@@ -92,7 +92,7 @@ class QuestionTest extends LeakChecked {
     }
 
     @Test
-    void the_first_answer_counts_and_the_connection_is_closed() throws Exception {
+    void the_first_response_completes_the_request_and_closes_the_connection() throws Exception {
         try (FakeNode node = FakeNode.started(1, PATIENT, FRAME_MAX)) {
             ask(node);
             try (RawSocket server = acceptQuestion()) {
@@ -105,7 +105,7 @@ class QuestionTest extends LeakChecked {
     }
 
     @Test
-    void nobody_listens() throws Exception {
+    void a_request_fails_if_the_connection_is_refused() throws Exception {
         port.close();
         try (FakeNode node = FakeNode.started(1, PATIENT, FRAME_MAX)) {
             ask(node);
@@ -116,8 +116,8 @@ class QuestionTest extends LeakChecked {
     }
 
     @Test
-    void a_name_that_cannot_be_resolved() throws Exception {
-        address = "[fe80::1%nowhere0]:7001"; // no name server is asked for it
+    void a_request_fails_if_the_host_name_cannot_be_resolved() throws Exception {
+        address = "[fe80::1%nowhere0]:7001"; // Resolving this address needs no DNS query.
         try (FakeNode node = FakeNode.started(1, PATIENT, FRAME_MAX)) {
             ask(node);
             assertThat(told.await()).startsWith(address + ": its name cannot be resolved: ");
@@ -137,7 +137,7 @@ class QuestionTest extends LeakChecked {
     }
 
     @Test
-    void a_server_that_does_not_greet() throws Exception {
+    void a_request_times_out_if_the_server_sends_no_handshake() throws Exception {
         try (FakeNode node = FakeNode.started(1, HASTY, FRAME_MAX)) {
             ask(node);
             assertThat(told.await()).startsWith(address).contains("was not admitted within 300 ms");
@@ -145,7 +145,7 @@ class QuestionTest extends LeakChecked {
     }
 
     @Test
-    void a_server_that_does_not_answer() throws Exception {
+    void a_request_times_out_if_the_server_does_not_respond() throws Exception {
         NettyOptions options = NettyOptions.defaults().withHandshakeDeadline(Duration.ofSeconds(2));
         try (FakeNode node = FakeNode.started(1, options, FRAME_MAX)) {
             ask(node);
@@ -157,7 +157,7 @@ class QuestionTest extends LeakChecked {
     }
 
     @Test
-    void a_server_that_closes_the_connection() throws Exception {
+    void a_request_fails_if_the_server_closes_the_connection() throws Exception {
         try (FakeNode node = FakeNode.started(1, PATIENT, FRAME_MAX)) {
             ask(node);
             acceptQuestion().close();
@@ -166,7 +166,7 @@ class QuestionTest extends LeakChecked {
     }
 
     @Test
-    void a_server_that_refuses() throws Exception {
+    void a_request_fails_with_the_reason_if_the_server_refuses_the_connection() throws Exception {
         try (FakeNode node = FakeNode.started(1, PATIENT, FRAME_MAX)) {
             ask(node);
             try (RawSocket server = accept()) {
@@ -177,7 +177,7 @@ class QuestionTest extends LeakChecked {
     }
 
     @Test
-    void a_server_whose_greeting_refuses() throws Exception {
+    void a_request_fails_with_the_reason_if_the_server_responds_with_a_handshake_refusal() throws Exception {
         Bytes refusal = HelloCodec.encode(new Hello.Refusal(Hello.PROTOCOL_VERSION, "you were removed"));
         try (FakeNode node = FakeNode.started(1, PATIENT, FRAME_MAX)) {
             ask(node);
@@ -189,7 +189,7 @@ class QuestionTest extends LeakChecked {
     }
 
     @Test
-    void an_answer_that_is_too_large() throws Exception {
+    void a_request_fails_if_the_response_is_too_large() throws Exception {
         try (FakeNode node = FakeNode.started(1, PATIENT, FRAME_MAX)) {
             ask(node);
             try (RawSocket server = acceptQuestion()) {
@@ -205,7 +205,7 @@ class QuestionTest extends LeakChecked {
     }
 
     @Test
-    void a_transport_that_is_closed_meanwhile() throws Exception {
+    void closing_the_transport_fails_a_pending_request() throws Exception {
         try (FakeNode node = FakeNode.started(1, PATIENT, FRAME_MAX)) {
             ask(node);
             try (RawSocket server = acceptQuestion()) {
@@ -218,7 +218,7 @@ class QuestionTest extends LeakChecked {
     }
 
     @Test
-    void a_mistake_of_the_caller_is_told_at_once() throws Exception {
+    void an_invalid_request_throws_immediately() throws Exception {
         FakeNode node = FakeNode.started(1, PATIENT, FRAME_MAX);
         Answer none = new Told();
         assertThatThrownBy(() -> node.transport.ask("localhost", CLIENT, CLIENT, none))

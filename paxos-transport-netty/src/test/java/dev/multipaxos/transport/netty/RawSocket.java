@@ -12,7 +12,9 @@ import java.net.Socket;
 import java.net.SocketException;
 import java.util.zip.CRC32C;
 
-/** The other side of a connection, byte by byte: a program that is no node, or one that misbehaves. */
+/**
+ * The remote end of a connection at the byte level. It simulates a program that is not a node, or a misbehaving node.
+ */
 final class RawSocket implements AutoCloseable {
 
     private final Socket socket;
@@ -28,7 +30,7 @@ final class RawSocket implements AutoCloseable {
         return new RawSocket(new Socket(InetAddress.getLoopbackAddress(), node.port));
     }
 
-    /** Dials with a small window, so that it is soon full when nothing is read. */
+    /** Connects with a small receive buffer, which fills quickly if the test does not read. */
     static RawSocket dialNarrow(FakeNode node) throws IOException {
         Socket narrow = new Socket();
         narrow.setReceiveBufferSize(8 * 1024);
@@ -36,7 +38,7 @@ final class RawSocket implements AutoCloseable {
         return new RawSocket(narrow);
     }
 
-    /** Dials and is admitted; reads the answer. */
+    /** Connects and completes the handshake as the given node, or as a client if {@code as} is 0. */
     static RawSocket admitted(FakeNode node, int as) throws IOException {
         RawSocket raw = dial(node);
         raw.send(frame(Frame.HELLO, Integer.toString(as)));
@@ -58,7 +60,7 @@ final class RawSocket implements AutoCloseable {
         socket.getOutputStream().write(bytes);
     }
 
-    /** Reads one frame, without trust in our own decoder. */
+    /** Reads one frame without using the decoder under test. */
     Frame readFrame() throws IOException {
         int length = in.readInt();
         int crc = in.readInt();
@@ -71,11 +73,11 @@ final class RawSocket implements AutoCloseable {
         return new Frame(rest[0], Bytes.wrap(rest, 1, rest.length - 1));
     }
 
-    /** {@return true if the other side has closed the connection; reads and drops what still comes} */
+    /** {@return true once the other side has closed the connection, after discarding any remaining input} */
     boolean isClosed() throws IOException {
         try {
             while (in.read() >= 0) {
-                // last words
+                // Discard the remaining input.
             }
             return true;
         } catch (SocketException reset) {

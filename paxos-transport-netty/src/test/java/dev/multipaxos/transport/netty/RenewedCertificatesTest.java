@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Certificates that are renewed while nodes run, and those that should have been. */
+/** Tests the renewal of certificates on running nodes, and certificates that expire. */
 @Timeout(60)
 @Tag("long")
 class RenewedCertificatesTest extends LeakChecked {
@@ -45,7 +45,7 @@ class RenewedCertificatesTest extends LeakChecked {
         return FakeNode.started(id, NettyTransport.tls(tls));
     }
 
-    /** {@return the certificate that a node shows now to who dials it} */
+    /** {@return the serial number of the certificate that a node currently presents to new connections} */
     private BigInteger shown(FakeNode node) throws IOException {
         try {
             SSLContext any = SSLContext.getInstance("TLS");
@@ -108,7 +108,7 @@ class RenewedCertificatesTest extends LeakChecked {
     }
 
     @Test
-    void a_renewal_that_cannot_be_used_is_told_and_the_former_certificate_stays() throws IOException {
+    void an_unusable_renewal_is_logged_and_the_previous_certificate_stays_in_use() throws IOException {
         Signed former = authority.sign(ONE);
         try (FakeNode one = started(1, former)) {
             Path files = directory.resolve("node-1");
@@ -120,7 +120,7 @@ class RenewedCertificatesTest extends LeakChecked {
             awaitWarning(one, "cert.pem ends in the middle of a block");
             Files.writeString(file, content);
             awaitWarning(one, "the key does not belong to the certificate");
-            // The files change one after the other, so the renewal's key is not written before it may be used.
+            // The files are replaced one at a time, so the renewed key is written only when the renewal may succeed.
             new Authority("another authority").sign(ONE).files(files, authority);
             awaitWarning(one, "others would refuse it, as the certificate of CN=of " + ONE);
             authority.sign("multipaxos://stock/node/1").files(files, authority);
@@ -205,7 +205,7 @@ class RenewedCertificatesTest extends LeakChecked {
     }
 
     @Test
-    void the_authority_changes_while_nodes_run() throws IOException {
+    void the_ca_can_be_rotated_while_nodes_run() throws IOException {
         Authority next = new Authority("the next authority");
         Signed formerOne = authority.sign(ONE);
         Signed formerTwo = authority.sign(TWO);
@@ -215,7 +215,7 @@ class RenewedCertificatesTest extends LeakChecked {
             renew(one, formerOne, authority, next);
             renew(two, formerTwo, authority, next);
             renew(one, next.sign(ONE), authority, next);
-            two.connectTo(one); // one has the next authority's certificate, two the former one's
+            two.connectTo(one); // Node 1 has a certificate from the new CA, and node 2 from the old CA.
             Signed nextTwo = next.sign(TWO);
             renew(two, nextTwo, authority, next);
             renew(two, nextTwo, next);
@@ -236,7 +236,7 @@ class RenewedCertificatesTest extends LeakChecked {
     }
 
     @Test
-    void an_end_within_30_days_is_warned_of() throws IOException {
+    void a_certificate_that_expires_within_30_days_causes_a_warning() throws IOException {
         Instant soon = Instant.now().plus(Duration.ofDays(29));
         Instant later = Instant.now().plus(Duration.ofDays(31));
         started(1, authority.sign(later, ONE)).close();
@@ -250,7 +250,7 @@ class RenewedCertificatesTest extends LeakChecked {
     }
 
     @Test
-    void who_starts_with_a_certificate_that_has_ended_is_told_and_goes_on_with_the_next_one() throws IOException {
+    void a_node_with_an_expired_certificate_logs_a_warning_and_connects_after_renewal() throws IOException {
         try (FakeNode one = started(1, authority.sign(Instant.now().minusSeconds(60), ONE));
                 FakeNode two = started(2, authority.sign(TWO))) {
             awaitWarning(one, "others will refuse this side: the certificate of CN=of " + ONE);
@@ -262,7 +262,7 @@ class RenewedCertificatesTest extends LeakChecked {
     }
 
     @Test
-    void frames_arrive_while_handshakes_wait() throws IOException {
+    void frames_are_delivered_while_tls_handshakes_are_queued() throws IOException {
         Tls tls = authority.sign(TWO).files(directory.resolve("node-2"), authority);
         NettyTransport transport = NettyTransport.tls(tls);
         CountDownLatch busy = new CountDownLatch(1);
@@ -277,7 +277,7 @@ class RenewedCertificatesTest extends LeakChecked {
                     threads.execute(() -> await(busy));
                 }
                 three.transport.connect(2, two.address());
-                three.await("a handshake that waits", threads::isBusy);
+                three.await("a queued handshake", threads::isBusy);
                 for (int i = 1; i <= 100; i++) {
                     int frames = i;
                     assertThat(one.send(2, "heartbeat")).isTrue();

@@ -30,7 +30,7 @@ class ResolverTest {
         "DB1.Example.COM:7001, db1.example.com:7001",
         "[FE80::1%Eth0]:7001, [fe80::1%Eth0]:7001"
     })
-    void blanks_around_and_upper_case_make_no_other_address(String text, String same) {
+    void surrounding_whitespace_and_letter_case_do_not_change_an_address(String text, String same) {
         assertThat(HostPort.parse(text)).isEqualTo(HostPort.parse(same)).hasToString(same);
     }
 
@@ -45,7 +45,7 @@ class ResolverTest {
     }
 
     @Test
-    void a_zone_that_this_machine_does_not_have_is_named() {
+    void the_error_for_an_unknown_ipv6_zone_names_the_zone() {
         assertThatThrownBy(() -> resolve("[fe80::1%nowhere0]:7001").join())
                 .hasCauseInstanceOf(UnknownHostException.class)
                 .hasMessageContaining("nowhere0");

@@ -16,8 +16,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * All founders were replaced, and then somebody has started their old machines with the old command and empty directories. That
- * founds a second cluster, whose id is that of the first, at addresses that clients still know.
+ * Tests a client after an accidental second bootstrap. All initial members were replaced, and their old machines were
+ * then started with the original command and empty directories. This bootstraps a second cluster with the same cluster
+ * id, at addresses that clients still know.
  */
 @Timeout(90)
 @Tag("long")
@@ -28,7 +29,7 @@ class SecondFoundingTest extends LeakChecked {
     private FakeCluster second;
     private PaxosClient<String, String> client;
 
-    /** A client that has heard of a change of the members, whose cluster is away. */
+    /** Sets up a client that has seen a membership change, and then stops the client's cluster. */
     @BeforeEach
     void open() throws Exception {
         real = new FakeCluster(1);
@@ -40,7 +41,7 @@ class SecondFoundingTest extends LeakChecked {
                 .start();
         assertThat(client.propose("a").get()).isEqualTo("a#1");
         real.change(77, 1, 2, 3);
-        assertThat(client.propose("b").get()).isEqualTo("b#2"); // the change was told before
+        assertThat(client.propose("b").get()).isEqualTo("b#2"); // The client has now seen the change.
         real.member(1).transport.close();
     }
 
@@ -53,7 +54,8 @@ class SecondFoundingTest extends LeakChecked {
 
     private void awaitRefusalsOfTheSecond() throws InterruptedException {
         int before = second.member(1).greeted;
-        second.await("a client that comes back", () -> second.member(1).greeted >= before + DIALLED_OFTEN);
+        second.await(
+                "repeated connection attempts of the client", () -> second.member(1).greeted >= before + DIALLED_OFTEN);
     }
 
     private void requireNoAnswerBeforeTheFirstIsBack() throws Exception {
@@ -71,28 +73,28 @@ class SecondFoundingTest extends LeakChecked {
     }
 
     @Test
-    void who_knows_of_no_change_answers_nothing_that_must_be_new() throws Exception {
+    void a_server_without_the_known_membership_change_gets_no_writes_or_up_to_date_reads() throws Exception {
         requireNoAnswerBeforeTheFirstIsBack();
     }
 
     @Test
-    void nor_does_a_server_of_a_version_that_knows_no_changes() throws Exception {
+    void a_server_too_old_for_membership_changes_gets_no_writes_or_up_to_date_reads() throws Exception {
         second.member(1).levels = Levels.NONE;
         requireNoAnswerBeforeTheFirstIsBack();
     }
 
     @Test
-    void who_may_only_be_behind_answers_reads_of_what_is_there() throws Exception {
+    void a_server_that_may_only_be_lagging_serves_local_reads() throws Exception {
         assertThat(client.read(Consistency.LOCAL, "r").get()).isEqualTo("r=0@1");
         requireNoAnswerBeforeTheFirstIsBack();
     }
 
     @Test
-    void who_knows_another_first_change_answers_nothing_at_all() throws Exception {
+    void a_server_with_a_different_first_membership_change_serves_no_requests() throws Exception {
         second.change(88, 1, 2, 3);
         second.change(89, 1, 2);
         second.change(90, 1);
-        awaitRefusalsOfTheSecond(); // until then the client may know it as one that has no change yet
+        awaitRefusalsOfTheSecond(); // Until it reconnects, the client may not have seen these changes.
         assertThatThrownBy(() -> client.read(Consistency.LOCAL, "r", Duration.ofSeconds(2))
                         .join())
                 .hasCauseInstanceOf(PaxosException.Unavailable.class);

@@ -10,13 +10,13 @@ import org.junit.jupiter.api.Test;
 
 class ServersTest {
 
-    private static final int FAILURES = 100_000; // of a day
+    private static final int FAILURES = 100_000; // About one day of failures.
 
     private final List<HostPort> seeds = List.of(HostPort.parse("a:1"), HostPort.parse("b:1"), HostPort.parse("c:1"));
     private final Servers servers = new Servers(seeds, () -> 0);
 
     @Test
-    void after_a_day_without_an_answer_all_are_still_tried_about_once_a_second() {
+    void after_a_day_of_failures_all_servers_are_still_tried_about_once_a_second() {
         for (int i = 0; i < FAILURES; i++) {
             servers.failed(servers.choose());
             assertThat(servers.pauseNanos()).isBetween(0L, TimeUnit.SECONDS.toNanos(1));
@@ -30,9 +30,9 @@ class ServersTest {
         assertThat(servers.pauseNanos()).isZero();
     }
 
-    /** What a member says of the leader is old, or its address leads to another member: each names the other. */
+    /** Two members can redirect to each other if their leader hints are stale or an address leads to another member. */
     @Test
-    void two_that_name_each_other_do_not_keep_the_client_from_the_third() {
+    void a_redirect_loop_between_two_servers_does_not_keep_the_client_from_the_third() {
         Set<HostPort> tried = new HashSet<>();
         for (int i = 0; i < 3 * seeds.size(); i++) {
             HostPort server = servers.choose();
@@ -43,7 +43,7 @@ class ServersTest {
     }
 
     @Test
-    void who_has_just_failed_is_passed_over_until_somebody_answers() {
+    void a_failed_server_is_skipped_until_any_server_responds() {
         servers.failed(seeds.get(0));
         assertThat(servers.candidates()).containsExactly(seeds.get(1), seeds.get(2));
         assertThat(servers.prefer(seeds.get(0))).isFalse();

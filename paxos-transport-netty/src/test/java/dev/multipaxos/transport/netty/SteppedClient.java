@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The runtime of a {@link PaxosClient} or a {@link HostClient} with default timeouts, connected to a {@link
- * ModelCluster}. It runs only while the test runs {@link #loop}. Closing it checks that nothing has leaked.
+ * ModelCluster}. It runs only while the test runs {@link #loop}. Closing it checks for leaks.
  */
 @SuppressWarnings("FutureReturnValueIgnored") // A watch observes its own calls.
 final class SteppedClient implements AutoCloseable {
@@ -95,7 +95,7 @@ final class SteppedClient implements AutoCloseable {
         return watch;
     }
 
-    /** Runs a command to its successful end. {@return how long that took} */
+    /** Runs a command until it succeeds, and returns the elapsed time. */
     Duration execute(String command) {
         ClientCall<Object> call = propose(command);
         Duration took = loop.runUntil(call::isDone, Duration.ofMinutes(5));
@@ -108,7 +108,7 @@ final class SteppedClient implements AutoCloseable {
         loop.runFor(Duration.ofMillis(100));
     }
 
-    @SuppressWarnings("unchecked") // Every result is a text.
+    @SuppressWarnings("unchecked") // Every result is a string.
     private ClientCall<Object> call(
             @Nullable ReadTerms terms, @Nullable Bookmark seen, long known, String text, Duration deadline) {
         Bytes payload = Bytes.utf8(text);

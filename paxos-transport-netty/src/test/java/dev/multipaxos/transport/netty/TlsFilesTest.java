@@ -29,7 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Files as people have them, and what is said of those that cannot be used. */
+/** Tests the common formats of key and certificate files, and the errors for unusable files. */
 class TlsFilesTest {
 
     private static final String NODE = "multipaxos://orders/node/1";
@@ -70,9 +70,9 @@ class TlsFilesTest {
         assertThat(read.flaw()).isNull();
     }
 
-    /** Members may know it by an authority that it does not need itself. */
+    /** Members may trust the client's CA even if the client itself does not. */
     @Test
-    void a_client_need_not_believe_its_own_certificate() throws IOException {
+    void a_client_need_not_trust_its_own_certificate() throws IOException {
         Authority ofClients = new Authority("an authority for clients");
         String client = "multipaxos://orders/client/billing";
         assertThat(read(ofClients.sign(client).files(directory, authority)).flaw())
@@ -81,7 +81,7 @@ class TlsFilesTest {
         assertThat(read(over.files(directory, authority)).flaw()).contains("is not believed");
     }
 
-    /** {@return the innermost part, which is what older programs write} */
+    /** {@return the key inside a PKCS #8 structure, which is the format that older programs write} */
     private static byte[] bare(byte[] pkcs8) {
         int version = Der.contentStart(pkcs8, 0);
         int kind = version + Der.element(pkcs8, version).length;
@@ -92,7 +92,7 @@ class TlsFilesTest {
 
     @ParameterizedTest
     @CsvSource({"EC, 256", "RSA, 2048"})
-    void a_key_that_does_not_say_of_which_kind_it_is_is_read(String algorithm, int bits) throws IOException {
+    void a_key_in_the_traditional_rsa_or_ec_format_is_read(String algorithm, int bits) throws IOException {
         KeyPair keys = Authority.keys(algorithm, bits);
         Tls tls = authority.sign(keys, Instant.now().plus(Authority.LONG), NODE).files(directory, authority);
         write(
@@ -105,7 +105,7 @@ class TlsFilesTest {
     }
 
     @Test
-    void a_byte_order_mark_the_line_ends_of_windows_and_remarks_do_no_harm() throws IOException {
+    void a_byte_order_mark_crlf_line_endings_and_text_outside_pem_blocks_are_tolerated() throws IOException {
         Tls tls = signed.files(directory, authority);
         for (String file : List.of("cert.pem", "key.pem", "ca.pem")) {
             String content = Files.readString(directory.resolve(file));
@@ -152,7 +152,8 @@ class TlsFilesTest {
     }
 
     @Test
-    void a_bundle_in_any_order_with_root_duplicates_and_strangers_gives_the_same_chain() throws IOException {
+    void a_bundle_gives_the_same_chain_despite_its_order_a_root_duplicates_and_unrelated_certificates()
+            throws IOException {
         Authority upper = authority.intermediate("upper");
         Authority lower = upper.intermediate("lower");
         Signed leaf = lower.sign(NODE);
@@ -164,7 +165,7 @@ class TlsFilesTest {
                 upper.certificate,
                 upper.certificate,
                 authority.certificate,
-                upper.intermediate("lower").certificate, // the same name with another key
+                upper.intermediate("lower").certificate, // This CA has the same name but another key.
                 lower.sign(NODE).certificate()));
         for (int seed = 0; seed < 8; seed++) {
             Collections.shuffle(bundle, new Random(seed));
@@ -211,7 +212,7 @@ class TlsFilesTest {
     }
 
     @Test
-    void a_file_of_another_kind_is_named_with_what_it_holds() throws GeneralSecurityException, IOException {
+    void the_error_for_a_file_of_the_wrong_kind_describes_its_content() throws GeneralSecurityException, IOException {
         Tls tls = signed.files(directory, authority);
         Path file = directory.resolve("cert.pem");
         fails(Tls.keyStore(file, "secret"), "cert.pem is no key store but a PEM file");
@@ -231,7 +232,7 @@ class TlsFilesTest {
     }
 
     @Test
-    void a_file_that_is_half_written_or_another_one_is_named() throws IOException {
+    void the_error_for_a_truncated_corrupt_or_missing_file_names_the_file() throws IOException {
         Tls tls = signed.files(directory, authority);
         String certificate = Files.readString(directory.resolve("cert.pem"));
         write("cert.pem", certificate.substring(0, 200));
@@ -248,7 +249,7 @@ class TlsFilesTest {
     }
 
     @Test
-    void an_encrypted_key_is_told_from_a_damaged_one() throws IOException {
+    void an_encrypted_key_is_reported_as_encrypted_rather_than_corrupt() throws IOException {
         Tls tls = signed.files(directory, authority);
         write("key.pem", Authority.pem("ENCRYPTED PRIVATE KEY", new byte[100]));
         fails(tls, "key.pem", "has an encrypted key", "openssl pkey -in ");
@@ -276,7 +277,7 @@ class TlsFilesTest {
     }
 
     @Test
-    void a_certificate_must_name_somebody_in_one_cluster() throws IOException {
+    void a_certificate_must_name_a_node_or_client_of_exactly_one_cluster() throws IOException {
         fails(authority.sign().files(directory, authority), "cert.pem names no node and no client", "there are none");
         fails(
                 authority.sign("multipaxos://orders/node/one", "https://db1").files(directory, authority),
@@ -316,7 +317,7 @@ class TlsFilesTest {
     }
 
     @Test
-    void a_key_store_that_cannot_be_used_is_named() throws GeneralSecurityException, IOException {
+    void the_error_for_an_unusable_key_store_names_the_cause() throws GeneralSecurityException, IOException {
         fails(keyStore("PKCS12", "other", "other", true), "the password of the key store", "node.store is wrong");
         fails(keyStore("JKS", "secret", "other", true), "the key in", "has another password than the key store");
         fails(keyStore("PKCS12", "secret", "secret", false), "has the keys [node] and 0 trusted certificates");

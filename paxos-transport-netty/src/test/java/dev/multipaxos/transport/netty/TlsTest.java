@@ -35,7 +35,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The table in {@code docs/guide/tls.md}: what both sides say when a connection does not come about. */
+/** Tests the table in {@code docs/guide/tls.md}, which lists the messages of both sides when a connection fails. */
 @Timeout(60)
 @Tag("long")
 class TlsTest extends LeakChecked {
@@ -43,7 +43,7 @@ class TlsTest extends LeakChecked {
     private static final NettyOptions OPTIONS =
             NettyOptions.defaults().withReconnect(Duration.ofMillis(20), Duration.ofMillis(500));
 
-    /** How a program begins that knows nothing later than TLS 1.0, with one suite and no extension. */
+    /** The ClientHello of a program that supports only TLS 1.0, with one cipher suite and no extensions. */
     private static final byte[] HELLO_OF_TLS_1_0 =
             HexFormat.of().parseHex("160301002d" + "01000029" + "0301" + "00".repeat(32) + "00" + "0002002f" + "0100");
 
@@ -64,7 +64,7 @@ class TlsTest extends LeakChecked {
         return FakeNode.started(id, NettyTransport.tls(tls, OPTIONS));
     }
 
-    /** One dials two, and both say why nothing comes of it. */
+    /** Connects node 1 to node 2, and checks that the connection fails and that both sides log the reason. */
     private static void refuses(FakeNode one, FakeNode two, String ones, String twos) {
         one.transport.connect(2, two.address());
         awaitLogged(one, ones);
@@ -166,7 +166,7 @@ class TlsTest extends LeakChecked {
     }
 
     @Test
-    void a_node_cannot_say_that_it_is_another_one() throws IOException {
+    void a_node_cannot_claim_the_id_of_another_node() throws IOException {
         String why = "a certificate for multipaxos://orders/node/3 is not that of node 1 of cluster orders";
         try (FakeNode one = started(1, node(3));
                 FakeNode two = started(2, node(2))) {
@@ -178,7 +178,7 @@ class TlsTest extends LeakChecked {
     }
 
     @Test
-    void a_node_that_answers_for_another_one_is_not_greeted() throws IOException {
+    void no_handshake_is_sent_to_a_server_with_the_certificate_of_another_node() throws IOException {
         String why = "a certificate for multipaxos://orders/node/3 is not that of node 2 of cluster orders";
         try (FakeNode one = started(1, node(1));
                 FakeNode two = started(2, node(3))) {
@@ -190,9 +190,12 @@ class TlsTest extends LeakChecked {
         }
     }
 
-    /** What is judged is remembered, too: a stranger must not be able to have a member refused for ever. */
+    /**
+     * A node records the content of the handshakes that it processes. An impostor must not be able to use this to lock
+     * out a member permanently.
+     */
     @Test
-    void a_node_with_the_certificate_of_another_one_is_refused_before_its_greeting_is_judged() throws IOException {
+    void a_node_with_the_certificate_of_another_node_is_refused_before_its_handshake_is_processed() throws IOException {
         String why = "a certificate for multipaxos://orders/node/3 is not that of node 1 of cluster orders";
         FakeNode one = new FakeNode(1, NettyTransport.tls(node(3), OPTIONS));
         one.hello = HelloCodec.encode(new Hello.Member(1, 7, 1, 1, 2, 5, 1, 0, Bytes.EMPTY, 9));
@@ -207,7 +210,7 @@ class TlsTest extends LeakChecked {
     }
 
     @Test
-    void a_client_is_no_node() throws IOException {
+    void a_client_certificate_cannot_be_used_by_a_node() throws IOException {
         String why = "a certificate for multipaxos://orders/client/billing is not that of node 1";
         try (FakeNode one = started(1, files(authority.sign("multipaxos://orders/client/billing")));
                 FakeNode two = started(2, node(2))) {
@@ -219,7 +222,7 @@ class TlsTest extends LeakChecked {
     }
 
     @Test
-    void a_client_has_the_name_that_its_certificate_says() throws IOException {
+    void the_name_of_a_caller_is_taken_from_its_certificate() throws IOException {
         NettyTransport judging =
                 NettyTransport.tls(node(2).withPlainToo(true), OPTIONS).withAuthorizer((client, action) -> true);
         try (FakeNode two = FakeNode.started(2, judging)) {
@@ -235,7 +238,7 @@ class TlsTest extends LeakChecked {
             client.readFrame();
             int before = node.clients().size();
             client.send(RawSocket.frame(Frame.DATA, "a question"));
-            node.await("the question", () -> node.clients().size() == before + 1);
+            node.await("the request", () -> node.clients().size() == before + 1);
             long connection = node.clients().get(before);
             assertThat(node.texts("called", connection)).containsExactly(name);
         }
@@ -255,7 +258,7 @@ class TlsTest extends LeakChecked {
     }
 
     @Test
-    void who_has_no_name_in_the_cluster_is_not_even_a_client() throws IOException {
+    void a_client_certificate_of_another_cluster_is_refused() throws IOException {
         String why = "a certificate for multipaxos://stock/client/billing names nobody of cluster orders";
         try (FakeNode two = started(2, node(2));
                 SSLSocket socket = dial(two, authority.sign("multipaxos://stock/client/billing"))) {
@@ -267,7 +270,7 @@ class TlsTest extends LeakChecked {
         }
     }
 
-    /** A program that believes the authority, and shows a certificate or none. */
+    /** Opens a TLS connection that trusts the CA and presents the given certificate, if any. */
     private SSLSocket dial(FakeNode node, Authority.@Nullable Signed shown) throws IOException {
         try {
             KeyStore keys = KeyStore.getInstance("PKCS12");
@@ -287,7 +290,7 @@ class TlsTest extends LeakChecked {
     }
 
     @Test
-    void who_shows_no_certificate_is_refused() throws IOException {
+    void a_peer_without_a_certificate_is_refused() throws IOException {
         try (FakeNode two = started(2, node(2));
                 SSLSocket socket = dial(two, null)) {
             RawSocket raw = new RawSocket(socket);
@@ -304,13 +307,13 @@ class TlsTest extends LeakChecked {
                 Socket socket = new Socket(InetAddress.getLoopbackAddress(), two.port)) {
             socket.getOutputStream().write(HELLO_OF_TLS_1_0);
             byte[] alert = socket.getInputStream().readNBytes(7);
-            assertThat(alert).startsWith(0x15).endsWith(2, 70); // fatal: protocol_version
+            assertThat(alert).startsWith(0x15).endsWith(2, 70); // The alert is a fatal protocol_version.
             awaitLogged(two, "Client requested protocol TLSv1 is not enabled");
         }
     }
 
     @Test
-    void a_node_without_tls_is_told_that_the_other_one_has_it() throws IOException {
+    void both_sides_log_the_mismatch_when_a_plaintext_node_connects_to_a_tls_node() throws IOException {
         try (FakeNode one = FakeNode.started(1, OPTIONS, 4 << 20);
                 FakeNode two = started(2, node(2))) {
             refuses(
@@ -322,7 +325,7 @@ class TlsTest extends LeakChecked {
     }
 
     @Test
-    void a_node_with_tls_is_told_that_the_other_one_has_none() throws IOException {
+    void both_sides_log_the_mismatch_when_a_tls_node_connects_to_a_plaintext_node() throws IOException {
         try (FakeNode one = started(1, node(1));
                 FakeNode two = FakeNode.started(2, OPTIONS, 4 << 20)) {
             refuses(one, two, "it speaks no TLS, and this side does", "began with TLS, but this port has none");
@@ -330,7 +333,7 @@ class TlsTest extends LeakChecked {
     }
 
     @Test
-    void a_port_that_needs_no_tls_is_warned_of_once_if_others_can_reach_it() throws IOException {
+    void allowing_plaintext_on_a_non_loopback_address_logs_one_warning() throws IOException {
         String warning = "need no TLS: whoever reaches this port can read and change everything";
         listen("127.0.0.1:0", NettyTransport.tcp(OPTIONS));
         listen("0.0.0.0:0", NettyTransport.tls(node(1), OPTIONS));
@@ -348,7 +351,7 @@ class TlsTest extends LeakChecked {
     }
 
     @Test
-    void a_client_is_told_too() throws IOException {
+    void a_client_logs_a_tls_mismatch_in_either_direction() throws IOException {
         PaxosClient.Builder<String, String> client = PaxosClient.builder(Codec.utf8(), Codec.utf8());
         try (FakeNode plain = FakeNode.started(1, OPTIONS, 4 << 20);
                 FakeNode secure = started(2, node(2));
@@ -363,7 +366,7 @@ class TlsTest extends LeakChecked {
     }
 
     @Test
-    void who_says_nothing_is_not_waited_for() throws IOException {
+    void a_missing_or_incomplete_tls_handshake_times_out() throws IOException {
         NettyOptions hasty = OPTIONS.withHandshakeDeadline(Duration.ofMillis(200));
         try (FakeNode two = FakeNode.started(2, NettyTransport.tls(node(2), hasty))) {
             for (byte[] beginning : new byte[][] {{}, {0x16}, {0x16, 3, 1, 0}}) {
@@ -372,12 +375,12 @@ class TlsTest extends LeakChecked {
                     assertThat(raw.isClosed()).isTrue();
                 }
             }
-            two.await("a complaint", () -> logged(Level.WARN, "was not admitted within 200 ms; closed"));
+            two.await("a warning", () -> logged(Level.WARN, "was not admitted within 200 ms; closed"));
         }
     }
 
     @Test
-    void the_largest_frame_and_bulk_arrive() throws IOException {
+    void frames_of_the_maximum_size_arrive_on_the_main_and_bulk_connections() throws IOException {
         try (FakeNode one = started(1, node(1));
                 FakeNode two = started(2, node(2))) {
             one.connectTo(two);
@@ -385,8 +388,8 @@ class TlsTest extends LeakChecked {
             assertThat(one.transport.send(2, Bytes.EMPTY, large)).isTrue();
             one.transport.flush();
             two.await("the frame", () -> two.happened("peer", 1));
-            one.await("room for bulk", () -> one.transport.sendBulk(2, Bytes.EMPTY, large));
-            two.await("the bulk", () -> two.happened("bulk", 1));
+            one.await("space in the bulk queue", () -> one.transport.sendBulk(2, Bytes.EMPTY, large));
+            two.await("the bulk frame", () -> two.happened("bulk", 1));
         }
     }
 }
