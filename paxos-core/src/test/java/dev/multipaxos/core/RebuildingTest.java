@@ -10,7 +10,7 @@ import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Node 3 has lost the values of slots 4 and 6, which are chosen, of ten. */
+/** Tests rebuilding. Ten slots are chosen, and node 3 has lost the values of slots 4 and 6. */
 class RebuildingTest {
 
     private final Cluster cluster = Cluster.of(1, 2, 3);
@@ -34,7 +34,7 @@ class RebuildingTest {
     }
 
     @Test
-    void execution_ends_before_the_hole_and_the_log_does_not() {
+    void execution_stops_at_the_first_lost_slot_but_the_chosen_prefix_is_kept() {
         Replica replica = cluster.replica(3);
         assertThat(replica.isRebuilding()).isTrue();
         assertThat(replica.slotOut()).isEqualTo(4);
@@ -43,7 +43,7 @@ class RebuildingTest {
     }
 
     @Test
-    void what_is_lost_comes_from_others_and_is_executed_in_order_and_not_written() {
+    void lost_values_are_fetched_from_peers_and_executed_in_order_but_not_journaled() {
         heal();
         int before = cluster.node(3).disk.size();
         cluster.tickAll(3 * cluster.parameters.heartbeatTicks());
@@ -54,7 +54,7 @@ class RebuildingTest {
     }
 
     @Test
-    void it_votes_above_what_is_lost_meanwhile() {
+    void a_rebuilding_node_votes_on_later_slots() {
         cluster.crash(2);
         cluster.propose(1, "more");
         cluster.settle();
@@ -67,7 +67,7 @@ class RebuildingTest {
     }
 
     @Test
-    void memory_stays_bounded_while_what_is_lost_does_not_come() {
+    void memory_stays_bounded_while_the_lost_values_do_not_arrive() {
         Parameters small = new Parameters(64, 128, 5, 25, 1, 250, 500, 1000);
         Cluster tight = new Cluster(Configuration.majority(1, 2, 3), small);
         tight.elect(1);
@@ -90,14 +90,15 @@ class RebuildingTest {
             tight.settleWithinMemory();
         }
         assertThat(tight.replica(3).isRebuilding()).isTrue();
-        assertThat(tight.replica(3).logBytes()).isLessThanOrEqualTo(500 + 1000 + 8 * 250); // and one answer
+        // Includes one catch-up response.
+        assertThat(tight.replica(3).logBytes()).isLessThanOrEqualTo(500 + 1000 + 8 * 250);
         tight.severed = flight -> false;
         tight.tickAll(10 * small.heartbeatTicks());
         assertThat(tight.node(3).executed).isEqualTo(tight.node(1).executed);
     }
 
     @Test
-    void it_campaigns_only_when_it_is_whole_again() {
+    void a_node_sends_prepare_only_after_it_has_finished_rebuilding() {
         cluster.crash(1);
         for (int i = 0; i < 8 * cluster.parameters.electionTicks(); i++) {
             cluster.tick(3);
@@ -111,13 +112,14 @@ class RebuildingTest {
         assertThat(cluster.node(3).executed).isEqualTo(cluster.node(2).executed);
     }
 
-    /** Found by {@code RandomSchedulesTest}, seed 156, when such a node could lead. */
+    /** Regression test for seed 156 of {@code RandomSchedulesTest}, from when a rebuilding node could lead. */
     @Test
-    void what_it_alone_knows_to_be_chosen_others_find_by_their_votes() {
+    void slots_that_only_the_rebuilding_node_knows_as_chosen_are_recovered_from_the_peers_votes() {
         heal();
         cluster.crash(1);
         cluster.crash(2);
-        for (Cluster.Node node : List.of(cluster.node(1), cluster.node(2))) { // they never heard of the choices
+        // These nodes never learned that the slots were chosen.
+        for (Cluster.Node node : List.of(cluster.node(1), cluster.node(2))) {
             node.disk.removeIf(record -> record instanceof Record.ChosenUpTo);
             cluster.restart(node.id);
         }
@@ -127,9 +129,11 @@ class RebuildingTest {
         }
     }
 
-    /** Both disks together have everything: what one waits for lies on its own disk, behind its first hole. */
+    /**
+     * The two disks together hold every slot. The value that each node needs is after the other node's first lost slot.
+     */
     @Test
-    void two_that_have_lost_different_slots_rebuild_from_each_other_while_the_third_is_away() {
+    void two_nodes_that_lost_different_slots_rebuild_from_each_other_while_the_third_is_down() {
         Cluster pair = Cluster.of(1, 2, 3);
         pair.elect(1);
         pair.settle();
@@ -147,9 +151,12 @@ class RebuildingTest {
         assertThat(pair.replica(1).isLeader() || pair.replica(3).isLeader()).isTrue();
     }
 
-    /** Followers do not speak to each other, so node 1 knows only of the leader's prefix, and asks nobody else. */
+    /**
+     * Followers exchange no messages, so node 1 knows only the leader's prefix and would by default fetch only from the
+     * leader.
+     */
     @Test
-    void who_lags_asks_others_than_the_leader_for_what_the_leader_has_lost() {
+    void a_lagging_node_fetches_from_other_peers_a_slot_that_the_leader_has_lost() {
         Cluster late = Cluster.of(1, 2, 3);
         late.elect(2);
         late.settle();
@@ -166,7 +173,7 @@ class RebuildingTest {
         late.restart(3);
         late.tickAll(3 * late.parameters.heartbeatTicks());
         assertThat(late.replica(3).isRebuilding()).isFalse();
-        late.crash(2); // a leader would not vote for another
+        late.crash(2); // As leader, node 2 would not vote for another candidate.
         late.restart(2);
         late.elect(3);
         late.settle();
@@ -176,9 +183,9 @@ class RebuildingTest {
         assertThat(late.node(1).executed).isEqualTo(late.node(2).executed);
     }
 
-    /** Node 1 lacks the end of what is chosen, node 3 a slot before it; node 2 is away. */
+    /** Node 1 lacks the last chosen slots, node 3 has lost an earlier slot, and node 2 is down. */
     @Test
-    void one_that_lags_and_one_that_rebuilds_help_each_other() {
+    void a_lagging_node_and_a_rebuilding_node_catch_up_from_each_other() {
         Cluster pair = Cluster.of(1, 2, 3);
         pair.elect(2);
         pair.settle();
@@ -201,7 +208,7 @@ class RebuildingTest {
     }
 
     @Test
-    void it_serves_nothing_that_it_lacks() {
+    void a_rebuilding_node_does_not_serve_slots_that_it_has_lost() {
         cluster.network.clear();
         cluster.step(3, new Input.Received(2, new CatchUpRequest(3, 10)));
         assertThat(cluster.network)
@@ -210,7 +217,7 @@ class RebuildingTest {
     }
 
     @Test
-    void a_snapshot_that_ends_inside_or_behind_the_hole_ends_it_sooner() {
+    void a_snapshot_that_covers_lost_slots_shortens_or_ends_rebuilding() {
         cluster.install(3, 1, 5);
         assertThat(cluster.replica(3).slotOut()).isEqualTo(6);
         assertThat(cluster.replica(3).isRebuilding()).isTrue();
@@ -222,9 +229,9 @@ class RebuildingTest {
         assertThat(cluster.node(3).executed).isEqualTo(cluster.node(1).executed).hasSize(11);
     }
 
-    /** Its members may have been in the snapshot: they have made it the only one. */
+    /** The snapshot may contain a membership change that has made this node the only member. */
     @Test
-    void what_follows_a_snapshot_is_on_its_own_disk_and_needs_nobody_else() {
+    void the_slots_after_a_snapshot_are_read_from_the_local_disk_without_any_peer() {
         cluster.crash(1);
         cluster.crash(2);
         heal();
@@ -236,16 +243,16 @@ class RebuildingTest {
     }
 
     @Test
-    void it_says_that_it_holds_what_it_executed_again_only_when_a_snapshot_does() {
+    void a_node_reports_rebuilt_slots_as_held_only_after_a_snapshot_covers_them() {
         heal();
         cluster.tickAll(3 * cluster.parameters.heartbeatTicks());
         cluster.propose(1, "more");
         cluster.settle();
         assertThat(cluster.replica(3).slotOut()).isEqualTo(12);
-        assertThat(holdsSaid()).as("on its disk").isEqualTo(3);
+        assertThat(holdsSaid()).as("held in the journal").isEqualTo(3);
         cluster.node(3).takeSnapshot();
         cluster.step(3, new Input.Snapshotted(11));
-        assertThat(holdsSaid()).as("in its snapshot").isEqualTo(11);
+        assertThat(holdsSaid()).as("held in the snapshot").isEqualTo(11);
     }
 
     private long holdsSaid() {
@@ -260,7 +267,7 @@ class RebuildingTest {
     }
 
     @Test
-    void a_crash_meanwhile_begins_it_anew_and_its_state_can_be_restored() {
+    void rebuilding_starts_again_after_a_crash_and_its_state_can_be_restored() {
         heal();
         cluster.tickAll(cluster.parameters.heartbeatTicks());
         for (int i = 0; i < 3; i++) {
@@ -277,7 +284,7 @@ class RebuildingTest {
     }
 
     @Test
-    void an_idle_tick_of_a_node_that_waits_returns_to_an_equal_state() {
+    void the_state_of_a_rebuilding_replica_is_equal_after_a_restore() {
         Parameters quick = new Parameters(8, 16, 1, 2, 0, 1024, 1024, 1024);
         Durable disk = new Durable(Ballot.ZERO, 3, 10, 10, List.of(), List.of());
         Replica replica = new Replica(3, Configuration.majority(1, 2, 3), quick, disk);

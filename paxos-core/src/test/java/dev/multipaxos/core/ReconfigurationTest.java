@@ -15,7 +15,7 @@ import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** How the members change ({@code docs/internals/membership.md}). Node n has storage n × 100. */
+/** Tests membership changes ({@code docs/internals/membership.md}). Node n has storage id n × 100. */
 class ReconfigurationTest {
 
     @Test
@@ -31,7 +31,7 @@ class ReconfigurationTest {
             assertThat(members(cluster, node)).containsExactly(1, 2, 4);
             assertThat(cluster.replica(node).register().isSettled()).isTrue();
         }
-        cluster.crash(1); // the new member's vote is needed from now on
+        cluster.crash(1); // From now on, a quorum needs the new member.
         cluster.tickAll(8 * T);
         proposeSome(cluster, "after");
         cluster.tickAll(T);
@@ -40,7 +40,7 @@ class ReconfigurationTest {
     }
 
     @Test
-    void it_waits_for_a_new_member_that_is_away() {
+    void a_change_waits_for_a_new_member_that_is_down() {
         Cluster cluster = cluster(8, 1, 2, 3);
         cluster.elect(1);
         join(cluster, 4);
@@ -55,9 +55,9 @@ class ReconfigurationTest {
         assertThat(members(cluster, 4)).containsExactly(1, 2, 3, 4);
     }
 
-    /** {1, 3} could choose nothing while 3 is away. */
+    /** Members {1, 3} could not choose a value while node 3 is down. */
     @Test
-    void it_removes_nobody_who_is_needed() {
+    void a_change_does_not_remove_a_member_that_is_needed_for_a_quorum() {
         Cluster cluster = cluster(8, 1, 2, 3);
         cluster.elect(1);
         cluster.tickAll(T);
@@ -72,7 +72,7 @@ class ReconfigurationTest {
     }
 
     @Test
-    void it_counts_on_nobody_who_could_keep_nothing() {
+    void a_change_waits_for_a_future_member_that_cannot_store_values() {
         Cluster cluster = cluster(8, 1, 2, 3);
         cluster.elect(1);
         join(cluster, 4);
@@ -85,13 +85,13 @@ class ReconfigurationTest {
         cluster.tickAll(4 * T);
         assertThat(cluster.replica(1).awaited()).isEqualTo(new Awaited(3, 0));
         assertThat(cluster.choices).isEmpty();
-        cluster.step(1, new Input.Change(removed, List.of(2))); // who is let go may be unable
+        cluster.step(1, new Input.Change(removed, List.of(2))); // The removed member may be unable to store values.
         cluster.tickAll(8 * T);
         assertThat(members(cluster, 3)).containsExactly(1, 3);
     }
 
     @Test
-    void it_waits_for_a_new_member_that_is_far_behind() {
+    void a_change_waits_for_a_new_member_that_lags_far_behind() {
         Cluster cluster = cluster(8, 1, 2);
         cluster.elect(1);
         for (int i = 0; i < 4; i++) {
@@ -107,7 +107,7 @@ class ReconfigurationTest {
         assertThat(members(cluster, 4)).containsExactly(1, 4);
     }
 
-    /** The disks of nodes 1 and 2 hold the only copies until then. */
+    /** Until then, the only copies are on the disks of nodes 1 and 2. */
     @Test
     void a_change_is_settled_when_the_new_members_hold_what_was_chosen_before() {
         Cluster cluster = cluster(4, 1, 2);
@@ -125,9 +125,9 @@ class ReconfigurationTest {
         assertThat(cluster.replica(1).register().isSettled()).isTrue();
     }
 
-    /** The leader that was told has cleared everything, and is gone. */
+    /** The leader that received the reports has cleared all slots, and then crashes. */
     @Test
-    void members_say_what_they_hold_until_a_change_is_settled() {
+    void members_keep_reporting_the_slots_they_hold_until_a_change_is_settled() {
         Cluster cluster = cluster(4, 1, 2, 3);
         cluster.elect(1);
         join(cluster, 4);
@@ -145,7 +145,7 @@ class ReconfigurationTest {
     }
 
     @Test
-    void everybody_is_replaced_at_once() {
+    void all_members_can_be_replaced_in_one_change() {
         Cluster cluster = cluster(8, 1, 2, 3);
         cluster.elect(1);
         proposeSome(cluster, "old");
@@ -165,7 +165,7 @@ class ReconfigurationTest {
     }
 
     @Test
-    void one_member_becomes_another_and_then_three() {
+    void a_single_member_is_replaced_and_the_cluster_then_grows_to_three() {
         Cluster cluster = cluster(8, 1);
         cluster.elect(1);
         proposeSome(cluster, "one");
@@ -185,7 +185,7 @@ class ReconfigurationTest {
     }
 
     @Test
-    void whoever_leads_next_carries_it_out() {
+    void the_next_leader_completes_a_change_after_the_leader_crashes() {
         Cluster cluster = cluster(8, 1, 2, 3);
         cluster.elect(1);
         cluster.tickAll(T);
@@ -200,9 +200,9 @@ class ReconfigurationTest {
         assertThat(members(cluster, 4)).containsExactly(2, 3, 4);
     }
 
-    /** Each line of {@link Register#problem}. */
+    /** Covers every case of {@link Register#problem}. */
     @Test
-    void the_log_says_which_changes_take_effect() {
+    void only_valid_changes_in_the_log_take_effect() {
         Register founded = Register.founded(Configuration.majority(1, 2, 3));
         Register changed = founded.after(10, new Value.Reconfigure(7, 0, voters(1, 2, 4)));
         assertThat(changed.version()).isEqualTo(10);
@@ -229,7 +229,7 @@ class ReconfigurationTest {
     }
 
     @Test
-    void a_lone_member_has_to_lead_until_others_have_heard_that_they_are_members() {
+    void a_sole_member_must_lead_until_the_change_that_adds_members_is_settled() {
         Register alone = Register.founded(Configuration.majority(1));
         assertThat(alone.mustLead(1)).isTrue();
         assertThat(alone.mustLead(2)).isFalse();
@@ -241,7 +241,7 @@ class ReconfigurationTest {
     }
 
     @Test
-    void it_remembers_the_first_change_and_the_last_ones() {
+    void the_register_keeps_the_first_change_and_the_most_recent_changes() {
         Register register = Register.founded(Configuration.majority(1, 2, 3));
         for (int i = 1; i <= 70; i++) {
             register = register.after(2L * i, new Value.Reconfigure(i, register.version(), voters(1, 2, 3)));
@@ -256,12 +256,14 @@ class ReconfigurationTest {
         assertThat(register.firstChange()).isEqualTo(1);
         assertThat(register.isOtherThan(1)).isFalse();
         assertThat(register.isOtherThan(2)).isTrue();
-        assertThat(register.isOtherThan(0)).as("who knows of no change yet").isFalse();
+        assertThat(register.isOtherThan(0))
+                .as("a peer that knows of no change yet")
+                .isFalse();
     }
 
-    /** Node 4 runs twice. What the other one said must not count for the one that the log names. */
+    /** Two processes use node id 4. Messages from one must not count for the other, whose storage id is in the log. */
     @Test
-    void a_twin_of_a_new_member_does_not_count() {
+    void a_second_process_with_the_id_of_a_new_member_does_not_count() {
         Cluster cluster = cluster(8, 1, 2, 3);
         cluster.elect(1);
         Cluster.Node twin = join(cluster, 4);
@@ -276,21 +278,26 @@ class ReconfigurationTest {
         assertThat(members(cluster, 1)).containsExactly(1, 4);
         long chosen = cluster.replica(1).chosenUpTo();
         cluster.crash(4);
-        cluster.join(4, 401); // it knows nothing, and would vote for anything
+        cluster.join(4, 401); // Its disk is empty, so it would accept any value.
         cluster.propose(1, "not by a twin");
         cluster.tickAll(4 * T);
         assertThat(cluster.replica(1).chosenUpTo()).isEqualTo(chosen);
     }
 
-    /** Node 3 runs twice. The other one has greeted the leader, and says nothing, since no founder has vouched for its storage. */
+    /**
+     * Two processes use node id 3. The second has completed a handshake with the leader, but sends no protocol
+     * messages, because no initial member has pinned its storage id.
+     */
     @Test
-    void a_founder_is_known_by_the_storage_that_takes_part() {
+    void an_initial_member_is_identified_by_the_storage_that_participates_in_the_protocol() {
         Cluster cluster = cluster(8, 1, 2, 3);
         cluster.severed = flight -> flight.from() == 3;
         cluster.elect(1);
         cluster.settle();
         cluster.step(1, new Input.Met(3, 301));
-        assertThat(cluster.replica(1).storage(3)).as("a change waits for it").isZero();
+        assertThat(cluster.replica(1).storage(3))
+                .as("a change must wait until the storage id is known")
+                .isZero();
         cluster.severed = flight -> false;
         cluster.tickAll(T);
         assertThat(cluster.replica(1).storage(3)).isEqualTo(300);

@@ -9,7 +9,7 @@ import dev.multipaxos.core.Message.Promise;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** What a candidate makes of the promises that it gets. */
+/** Tests how a candidate merges the promises that it receives. */
 class RecoveryTest {
 
     private static final Ballot ASKED = new Ballot(9, 1);
@@ -24,7 +24,7 @@ class RecoveryTest {
     }
 
     @Test
-    void of_several_votes_the_one_at_the_highest_ballot_counts() {
+    void the_vote_with_the_highest_ballot_wins() {
         told(0, OLD_VOTE);
         told(1, NEW_VOTE);
         told(2, OLD_VOTE);
@@ -32,7 +32,7 @@ class RecoveryTest {
     }
 
     @Test
-    void a_choice_beats_every_vote_whoever_is_heard_first() {
+    void a_chosen_value_wins_over_every_vote_regardless_of_arrival_order() {
         told(0, NEW_VOTE);
         told(1, CHOICE);
         assertThat(recovery.entry(1)).isEqualTo(CHOICE);
@@ -41,7 +41,7 @@ class RecoveryTest {
     }
 
     @Test
-    void two_choices_in_one_slot_stop_the_node() {
+    void two_chosen_values_in_one_slot_stop_the_node() {
         told(0, CHOICE);
         assertThatThrownBy(() -> told(1, new Entry(1, new Ballot(3, 1), value("another"), true)))
                 .isInstanceOf(InvariantViolation.class)
@@ -49,7 +49,7 @@ class RecoveryTest {
     }
 
     @Test
-    void a_promise_tells_something_new_once_and_only_in_answer_to_this_question() {
+    void a_duplicate_promise_or_a_promise_for_another_request_is_ignored() {
         assertThat(told(0, OLD_VOTE)).isTrue();
         assertThat(told(0, OLD_VOTE)).isFalse();
         assertThat(recovery.onPromise(1, new Promise(ASKED, 2, 2, Long.MAX_VALUE, List.of(), 0, 0)))

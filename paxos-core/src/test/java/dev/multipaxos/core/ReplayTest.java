@@ -26,7 +26,7 @@ class ReplayTest {
     }
 
     @Test
-    void a_value_that_is_missing_without_a_reason_is_a_contradiction() {
+    void a_missing_chosen_value_without_known_corruption_is_an_invariant_violation() {
         Replay replay = replay(0, 2);
         replay.record(vote(3, FIRST));
         replay.record(vote(5, FIRST));
@@ -36,7 +36,7 @@ class ReplayTest {
     }
 
     @Test
-    void a_snapshot_that_was_installed_leaves_what_was_promised_as_it_was() {
+    void an_installed_snapshot_does_not_change_the_promised_ballot() {
         Replay replay = replay(5, 0);
         replay.record(new Record.Promised(SECOND));
         replay.record(new Record.Installed(5));
@@ -44,7 +44,7 @@ class ReplayTest {
     }
 
     @Test
-    void a_trimmed_journal_without_its_snapshot_is_executed_from_nowhere_and_keeps_what_is_open() {
+    void a_trimmed_journal_without_its_snapshot_executes_no_slot_and_keeps_its_open_votes() {
         Replay replay = replay(0, 5_000_000_000L);
         replay.record(vote(5_000_000_001L, FIRST));
         replay.record(vote(5_000_000_003L, FIRST));
@@ -58,7 +58,7 @@ class ReplayTest {
     }
 
     @Test
-    void a_tail_that_was_kept_is_executed_behind_an_older_snapshot() {
+    void a_retained_journal_tail_is_executed_after_an_older_snapshot() {
         Replay replay = replay(7, 9);
         for (long slot = 6; slot <= 10; slot++) {
             replay.record(vote(slot, FIRST));
@@ -71,7 +71,7 @@ class ReplayTest {
     }
 
     @Test
-    void an_older_vote_does_not_stand_in_for_the_one_that_is_lost() {
+    void an_older_vote_does_not_replace_a_lost_vote() {
         Replay replay = replay(0, 0);
         replay.record(vote(1, FIRST));
         replay.record(new Record.Accepted(2, FIRST, value("old")));
@@ -87,7 +87,7 @@ class ReplayTest {
     }
 
     @Test
-    void above_the_mark_a_slot_is_unknown_until_a_later_record_tells_it() {
+    void a_corrupt_slot_after_the_chosen_prefix_is_unknown_until_a_later_record_covers_it() {
         Replay replay = replay(0, 0);
         replay.record(vote(1, FIRST));
         replay.record(vote(2, FIRST));
@@ -102,7 +102,7 @@ class ReplayTest {
     }
 
     @Test
-    void what_is_lost_below_what_is_executed_is_missed_by_nobody() {
+    void corruption_in_already_executed_slots_needs_no_rebuilding() {
         Replay replay = replay(3, 0);
         replay.damaged(1, 3, SECOND);
         replay.damaged(0, 0, new Ballot(5, 1));
@@ -113,11 +113,11 @@ class ReplayTest {
     }
 
     @Test
-    void a_vote_from_before_a_snapshot_was_installed_is_not_executed_in_its_place() {
-        Replay replay = replay(0, 0); // the snapshot of slot 5 is damaged
+    void a_stale_vote_is_not_executed_when_the_snapshot_that_superseded_it_is_lost() {
+        Replay replay = replay(0, 0); // The snapshot at slot 5 is corrupt.
         replay.record(vote(1, FIRST));
         replay.record(new Record.ChosenUpTo(1));
-        replay.record(vote(2, FIRST)); // lost against another value, which this node never saw
+        replay.record(vote(2, FIRST)); // Another value, which this node never saw, was chosen.
         replay.record(new Record.Installed(5));
         replay.record(vote(6, SECOND));
         replay.record(new Record.ChosenUpTo(6));
@@ -128,12 +128,12 @@ class ReplayTest {
     }
 
     @Test
-    void nor_is_it_when_the_record_of_the_snapshot_is_lost() {
+    void a_stale_vote_is_not_executed_when_the_record_of_the_installed_snapshot_is_also_lost() {
         Replay replay = replay(0, 5);
         replay.record(vote(1, FIRST));
         replay.record(new Record.ChosenUpTo(1));
         replay.record(vote(2, FIRST));
-        replay.damaged(0, 0, FIRST); // the snapshot of slot 5 was installed
+        replay.damaged(0, 0, FIRST); // This was the Installed record of the snapshot at slot 5.
         replay.record(vote(6, SECOND));
         replay.record(new Record.ChosenUpTo(6));
         Durable durable = replay.finish();

@@ -17,12 +17,13 @@ import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** What was once wrong, each with the shortest schedule that shows it. */
+/** Regression tests, each with the shortest schedule that reproduces the bug. */
 class ReplicaRegressionTest {
 
     /**
-     * A deposed leader that does not know it yet learns choices made above it. It must not propose in those slots: at its ballot
-     * nobody compared them, and its own watermark would make its proposal a choice elsewhere.
+     * A leader that does not know that it is deposed learns values that were chosen at a higher ballot. It must not
+     * propose in those slots: no acceptor has compared the values at its ballot, so its watermark would make other
+     * members treat its proposal as chosen.
      */
     @Test
     void a_leader_never_proposes_in_a_slot_that_it_learned_from_others() {
@@ -42,7 +43,7 @@ class ReplicaRegressionTest {
     }
 
     @Test
-    void a_leader_that_learns_a_choice_beyond_a_hole_fills_the_hole() {
+    void a_leader_that_learns_a_chosen_slot_after_a_hole_fills_the_hole() {
         Cluster cluster = Cluster.of(1, 2, 3);
         cluster.elect(1);
         cluster.settle();
@@ -54,11 +55,11 @@ class ReplicaRegressionTest {
     }
 
     /**
-     * A choice that was learned says nothing about the ballot at which it was made: an older leader may well have proposed
-     * something else there, and may still be sending it.
+     * A learned value does not reveal the ballot at which it was chosen. An older leader may have proposed another
+     * value in that slot, and may still be sending it.
      */
     @Test
-    void an_old_leaders_proposal_for_a_learned_slot_gets_no_vote_and_stops_nobody() {
+    void an_old_leaders_proposal_for_a_learned_slot_gets_no_vote_and_does_not_stop_the_node() {
         Cluster cluster = Cluster.of(1, 2, 3, 4, 5);
         Ballot deposed = new Ballot(1, 1);
         cluster.step(5, new Input.Received(1, new Accept(deposed, 1, value("lost"), 0)));
@@ -74,7 +75,7 @@ class ReplicaRegressionTest {
     }
 
     @Test
-    void where_one_promise_elects_a_live_leader_is_still_left_alone() {
+    void a_live_leader_is_not_disrupted_even_if_the_phase_1_quorum_is_one() {
         Cluster cluster = new Cluster(
                 new Configuration(new Quorums(3, 1, 3), 1, 2, 3), new Parameters(8, 16, 2, 6, 1, 64, 64, 64));
         cluster.tickAll(12);
@@ -84,10 +85,11 @@ class ReplicaRegressionTest {
     }
 
     @Test
-    void a_candidate_that_cannot_fetch_what_it_lacks_campaigns_all_the_same() {
+    void a_candidate_that_cannot_fetch_its_missing_slots_still_campaigns() {
         Cluster cluster =
                 new Cluster(Configuration.majority(1, 2, 3), new Parameters(8, 16, 1, 4, 0, 1024, 1024, 1024));
-        cluster.step(2, new Input.Received(1, new Heartbeat(new Ballot(1, 1), 7, 0, 0))); // node 1 has seven, and dies
+        // Node 1 reports seven chosen slots, then crashes.
+        cluster.step(2, new Input.Received(1, new Heartbeat(new Ballot(1, 1), 7, 0, 0)));
         for (int i = 0; i < 40; i++) {
             cluster.tick(2);
             cluster.drop(flight -> flight.to() == 1);
@@ -100,7 +102,7 @@ class ReplicaRegressionTest {
         assertThat(cluster.network).anyMatch(flight -> flight.message() instanceof Prepare);
     }
 
-    /** A smaller ring than in the life before must not fold two votes into one place. */
+    /** If the ring is smaller after a restart, two votes must not map to the same ring index. */
     @Test
     void a_restart_with_a_smaller_ring_forgets_no_vote() {
         Ballot ballot = new Ballot(1, 1);
@@ -113,7 +115,10 @@ class ReplicaRegressionTest {
         assertThat(replica.state().durable()).isEqualTo(disk);
     }
 
-    /** With five members one acknowledgement more than a quorum used to begin the next period, and its repeat to count in it. */
+    /**
+     * With five members, the first acknowledgement beyond a quorum used to start the next period, and its duplicate
+     * counted in that period.
+     */
     @Test
     void a_repeated_acknowledgement_leaves_the_state_equal() {
         Cluster cluster = Cluster.of(1, 2, 3, 4, 5);
@@ -128,9 +133,9 @@ class ReplicaRegressionTest {
         }
     }
 
-    /** A candidate far behind holds votes for the slots in its ring, not for all that it lacks. */
+    /** A candidate that lags far behind tracks votes only for the slots in its ring, not for all missing slots. */
     @Test
-    void the_state_of_a_candidate_far_behind_is_small_and_is_restored() {
+    void the_state_of_a_lagging_candidate_is_small_and_can_be_restored() {
         Cluster cluster = new Cluster(Configuration.majority(1, 2, 3), new Parameters(4, 8, 1, 4, 0, 1024, 1024, 1024));
         cluster.elect(1);
         cluster.settle();
@@ -152,9 +157,11 @@ class ReplicaRegressionTest {
                 .isNotZero();
     }
 
-    /** Found by the explorer: the leader counted the repeat as news of whom it had just been elected by. */
+    /**
+     * Found by the explorer: the leader counted the duplicate as new contact with the member that had just elected it.
+     */
     @Test
-    void the_promise_that_elects_a_leader_leaves_its_state_equal_when_it_is_repeated() {
+    void a_duplicate_of_the_promise_that_elected_a_leader_leaves_its_state_unchanged() {
         Cluster cluster = Cluster.of(1, 2, 3);
         Cluster.Flight electing = promiseThatElects(cluster);
         cluster.deliver(electing);
@@ -164,9 +171,9 @@ class ReplicaRegressionTest {
         assertThat(cluster.replica(1).state()).isEqualTo(once);
     }
 
-    /** Found by the explorer: what phase 1 had found of a slot was kept after the choice, until the next turn. */
+    /** Found by the explorer: the phase-1 result for a slot was kept until the next turn after the slot was chosen. */
     @Test
-    void a_promise_that_tells_a_choice_leaves_the_state_equal_when_it_is_repeated() {
+    void a_duplicate_of_a_promise_with_a_chosen_value_leaves_the_state_unchanged() {
         Cluster cluster = Cluster.of(1, 2, 3);
         cluster.proposed.add(value("theirs"));
         cluster.choices.put(1L, value("theirs"));
@@ -181,7 +188,7 @@ class ReplicaRegressionTest {
         assertThat(cluster.replica(1).state()).isEqualTo(once);
     }
 
-    /** Node 1 is about to be elected by the promise of node 2. */
+    /** Runs node 1's campaign, and returns the undelivered promise from node 2 that would elect it. */
     private static Cluster.Flight promiseThatElects(Cluster cluster) {
         while (cluster.network.stream().noneMatch(flight -> flight.to() == 1 && flight.message() instanceof Promise)) {
             cluster.tick(1);

@@ -41,7 +41,7 @@ class ReplicaTest {
 
     @Test
     @Tag("long")
-    void without_loss_a_new_leader_is_there_within_three_election_timeouts() {
+    void without_message_loss_a_new_leader_is_elected_within_three_election_timeouts() {
         for (long seed = 1; seed <= 200; seed++) {
             Parameters parameters = seeded(seed);
             Cluster cluster = new Cluster(Configuration.majority(1, 2, 3, 4, 5), parameters);
@@ -57,7 +57,7 @@ class ReplicaTest {
     }
 
     @Test
-    void a_stable_leader_stays_and_an_idle_tick_returns_to_an_equal_state() {
+    void a_stable_leader_keeps_leading_and_an_idle_tick_leaves_all_states_unchanged() {
         Parameters parameters = new Parameters(8, 16, 1, 2, 0, 1024, 1024, 1024);
         Cluster cluster = new Cluster(Configuration.majority(1, 2, 3), parameters);
         cluster.elect(2);
@@ -92,7 +92,7 @@ class ReplicaTest {
     }
 
     @Test
-    void a_restored_state_is_equal_and_says_the_same() {
+    void a_restored_replica_has_an_equal_state() {
         Cluster cluster = Cluster.of(1, 2, 3);
         cluster.elect(1);
         cluster.propose(1, "a");
@@ -121,7 +121,7 @@ class ReplicaTest {
     }
 
     @Test
-    void nothing_is_said_before_it_is_durable() {
+    void a_vote_is_neither_sent_nor_counted_before_it_is_durable() {
         Cluster cluster = Cluster.of(1, 2, 3);
         cluster.elect(1);
         cluster.settle();
@@ -133,7 +133,7 @@ class ReplicaTest {
         cluster.force(2);
         cluster.settle();
         assertThat(cluster.replica(1).chosenUpTo())
-                .as("one follower's disk is no quorum")
+                .as("one follower's durable vote is not a quorum")
                 .isZero();
         cluster.force(1);
         assertThat(cluster.replica(1).chosenUpTo()).isEqualTo(1);
@@ -167,7 +167,7 @@ class ReplicaTest {
     }
 
     @Test
-    void a_choice_is_told_at_once_while_little_is_in_flight() {
+    void a_chosen_slot_is_announced_immediately_while_little_data_is_in_flight() {
         Cluster cluster = chooseOneWhileInFlight("b");
         assertThat(cluster.network)
                 .filteredOn(flight -> flight.message() instanceof Heartbeat beat && beat.chosenUpTo() == 1)
@@ -175,7 +175,7 @@ class ReplicaTest {
     }
 
     @Test
-    void while_much_is_in_flight_a_choice_is_told_with_the_next_one() {
+    void a_chosen_slot_is_announced_with_the_next_one_while_much_data_is_in_flight() {
         Cluster cluster = chooseOneWhileInFlight("b".repeat(8 << 10));
         assertThat(cluster.network).noneMatch(flight -> flight.message() instanceof Heartbeat);
         cluster.settle();
@@ -196,7 +196,7 @@ class ReplicaTest {
 
     /** The mutant {@code watermark-any-ballot} of the TLA+ model. */
     @Test
-    void a_watermark_speaks_only_of_entries_of_the_senders_ballot() {
+    void a_watermark_applies_only_to_entries_of_the_senders_ballot() {
         Cluster cluster = Cluster.of(1, 2, 3);
         cluster.elect(1);
         cluster.settle();
@@ -230,7 +230,7 @@ class ReplicaTest {
     }
 
     @Test
-    void a_vote_that_answers_an_earlier_ballot_of_the_same_leader_does_not_count() {
+    void a_vote_for_an_earlier_ballot_of_the_same_leader_does_not_count() {
         Cluster cluster = Cluster.of(1, 2, 3);
         cluster.elect(1);
         cluster.settle();
@@ -244,18 +244,18 @@ class ReplicaTest {
         cluster.severed = flight -> flight.from() == 2 || flight.message() instanceof Accept;
         cluster.step(1, new Input.MayLead(false));
         cluster.step(1, new Input.MayLead(true));
-        cluster.elect(1); // by 3
+        cluster.elect(1); // Node 3 elects it.
         cluster.settle();
         assertThat(cluster.replica(1).ballot()).isNotEqualTo(((Accepted) late.message()).ballot());
         cluster.step(1, new Input.Received(2, late.message()));
         assertThat(cluster.replica(1).chosenUpTo())
-                .as("at this ballot only 1 has voted")
+                .as("only node 1 has voted at this ballot")
                 .isZero();
     }
 
     /** The mutant {@code no-step-down} of the TLA+ model. */
     @Test
-    void a_leader_that_learns_another_choice_than_its_proposal_steps_down_before_it_says_anything() {
+    void a_leader_steps_down_immediately_if_it_learns_that_its_proposal_lost_to_another_value() {
         Cluster cluster = Cluster.of(1, 2, 3);
         cluster.elect(1);
         cluster.settle();
@@ -288,7 +288,7 @@ class ReplicaTest {
         cluster.crash(1);
         cluster.network.clear();
         cluster.restart(3);
-        // node 3 campaigns without asking first, and hears only of node 2, which has everything
+        // Node 3 campaigns without a pre-vote. Its only responding peer is node 2, which has all slots.
         cluster.step(2, new Input.Received(3, new Prepare(new Ballot(50, 3), 1)));
         Promise promise = (Promise) cluster.network.get(0).message();
         assertThat(promise.entries()).isEmpty();
@@ -326,7 +326,7 @@ class ReplicaTest {
     }
 
     @Test
-    void a_promise_is_cut_into_chunks_and_counts_only_when_all_have_come() {
+    void a_promise_is_split_into_chunks_and_counts_only_when_all_chunks_have_arrived() {
         Parameters small = new Parameters(64, 128, 5, 25, 1, 10, 1 << 20, 0);
         Cluster cluster = new Cluster(Configuration.majority(1, 2, 3), small);
         cluster.elect(1);
@@ -339,7 +339,7 @@ class ReplicaTest {
         cluster.crash(1);
         List<Promise> chunks = new ArrayList<>();
         long resumeAt = 1;
-        do { // a few of them at a time
+        do { // Each request returns a few chunks.
             cluster.step(2, new Input.Received(3, new Prepare(new Ballot(9, 3), 1, resumeAt)));
             cluster.network.forEach(flight -> chunks.add((Promise) flight.message()));
             cluster.network.clear();
@@ -379,19 +379,20 @@ class ReplicaTest {
     }
 
     @Test
-    void another_choice_in_a_chosen_slot_stops_the_node() {
+    void a_different_value_for_a_chosen_slot_stops_the_node() {
         Cluster cluster = Cluster.of(1, 2, 3);
         cluster.step(2, new Input.Received(1, new Accept(new Ballot(1, 1), 1, value("a"), 0)));
         cluster.proposed.add(value("a"));
         cluster.step(2, new Input.Received(1, new Heartbeat(new Ballot(1, 1), 1, 0, 0)));
-        cluster.step(2, new Input.Received(1, new Accept(new Ballot(1, 1), 3, value("c"), 3))); // chosen, above a hole
+        // Slot 3 is chosen, after a hole.
+        cluster.step(2, new Input.Received(1, new Accept(new Ballot(1, 1), 3, value("c"), 3)));
         assertThatThrownBy(() -> cluster.step(2, new Input.Received(3, new CatchUpReply(3, List.of(value("b")), 3))))
                 .isInstanceOf(InvariantViolation.class)
                 .hasMessageContaining("slot 3");
     }
 
     @Test
-    void a_leader_cut_off_from_its_quorum_stops_to_lead() {
+    void a_leader_cut_off_from_its_quorum_steps_down() {
         Cluster cluster = Cluster.of(1, 2, 3);
         cluster.elect(1);
         cluster.settle();
@@ -418,7 +419,7 @@ class ReplicaTest {
     }
 
     @Test
-    void a_deposed_leader_refuses_the_reads_that_wait() {
+    void a_deposed_leader_refuses_its_pending_reads() {
         Cluster cluster = Cluster.of(1, 2, 3);
         cluster.elect(1);
         cluster.settle();
@@ -431,7 +432,7 @@ class ReplicaTest {
     }
 
     @Test
-    void what_all_have_executed_leaves_memory_and_is_served_from_the_journal() {
+    void a_slot_that_all_members_have_executed_is_cleared_from_memory() {
         Parameters small = new Parameters(8, 16, 5, 25, 1, 64, 1 << 20, 1 << 20);
         Cluster cluster = new Cluster(Configuration.majority(1, 2, 3), small);
         cluster.elect(1);
@@ -445,7 +446,7 @@ class ReplicaTest {
     }
 
     @Test
-    void a_member_that_is_away_for_long_does_not_hold_the_others_memory_and_catches_up() {
+    void a_member_that_is_down_for_long_does_not_block_its_peers_and_later_catches_up() {
         Parameters small = new Parameters(8, 16, 5, 25, 1, 64, 1 << 20, 1 << 20);
         Cluster cluster = new Cluster(Configuration.majority(1, 2, 3), small);
         cluster.elect(1);

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** What a host needs of a replica that gets no ticks. */
+/** Tests the behavior that a host needs from a quiescent replica, which gets no ticks. */
 class RestTest {
 
     private final Cluster cluster = Cluster.of(1, 2, 3);
@@ -23,7 +23,7 @@ class RestTest {
     }
 
     @Test
-    void followers_that_are_told_of_a_lost_leader_elect_another_without_a_tick() {
+    void followers_notified_of_a_lost_leader_elect_a_new_leader_without_a_tick() {
         cluster.crash(1);
         cluster.step(3, new Input.LeaderLost(false));
         assertThat(cluster.network).isEmpty();
@@ -34,7 +34,7 @@ class RestTest {
     }
 
     @Test
-    void one_follower_that_is_told_so_wrongly_deposes_nobody() {
+    void a_false_leader_loss_notification_at_one_follower_does_not_depose_the_leader() {
         Ballot ballot = cluster.replica(1).ballot();
         cluster.step(2, new Input.LeaderLost(true));
         cluster.settle();
@@ -44,7 +44,7 @@ class RestTest {
     }
 
     @Test
-    void neither_a_leader_nor_a_node_that_may_not_lead_campaigns_for_it() {
+    void a_leader_loss_notification_starts_no_campaign_at_a_leader_or_a_node_that_may_not_lead() {
         ReplicaState before = cluster.replica(1).state();
         cluster.step(1, new Input.LeaderLost(true));
         cluster.step(2, new Input.MayLead(false));
@@ -54,7 +54,7 @@ class RestTest {
     }
 
     @Test
-    void slots_are_shed_only_when_the_disk_says_that_they_are_chosen() {
+    void slots_are_shed_only_after_they_are_durably_recorded_as_chosen() {
         choose("a");
         cluster.syncAtOnce = false;
         cluster.step(1, new Input.Shed());
@@ -66,7 +66,7 @@ class RestTest {
     }
 
     @Test
-    void an_open_vote_is_not_shed_and_who_was_away_gets_the_rest_from_the_journal() {
+    void an_open_vote_is_not_shed_and_a_restarted_member_gets_shed_slots_from_the_journal() {
         cluster.crash(3);
         choose("a");
         cluster.propose(1, "b");
@@ -82,7 +82,7 @@ class RestTest {
     }
 
     @Test
-    void a_leader_rests_when_nothing_is_in_flight_though_a_member_is_away() {
+    void a_leader_without_slots_in_flight_is_quiescent_even_if_a_member_is_down() {
         cluster.crash(3);
         cluster.propose(1, "a");
         assertThat(cluster.replica(1).isAtRest()).isFalse();
@@ -91,7 +91,7 @@ class RestTest {
     }
 
     @Test
-    void a_follower_does_not_rest_while_it_lacks_what_is_chosen() {
+    void a_follower_is_not_quiescent_while_it_lacks_chosen_slots() {
         cluster.crash(3);
         choose("a");
         cluster.restart(3);
@@ -104,7 +104,7 @@ class RestTest {
     }
 
     @Test
-    void a_leader_does_not_rest_while_it_hands_over() {
+    void a_leader_is_not_quiescent_during_a_leadership_transfer() {
         cluster.crash(3);
         cluster.tickAll(2 * cluster.parameters.electionTicks());
         cluster.step(1, new Input.HandOver(3));

@@ -4,18 +4,21 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A story in text. A line that begins with {@code "> "} is a command, the lines below it that are indented by four spaces are
- * what it printed, everything else is prose for the reader.
+ * A protocol scenario in a text file. A line that starts with {@code "> "} is a command. The following lines that are
+ * indented by four spaces are its output. All other lines are prose for the reader.
  */
 final class Scenario {
 
-    /** A command with what the file says it prints, and what it prints now. */
+    /** A command with its recorded output and its current output. */
     record Step(int line, String command, List<String> recorded, List<String> printed) {
         boolean hasChanged() {
             return !recorded.equals(printed);
         }
 
-        /** The outcome of the file with a minus, the present one with a plus; what both begin and end with is left out. */
+        /**
+         * {@return a diff of the recorded output (minus) and the current output (plus), without the common prefix and
+         * suffix}
+         */
         String difference() {
             int same = 0;
             while (same < Math.min(recorded.size(), printed.size())
@@ -37,10 +40,10 @@ final class Scenario {
     }
 
     /**
-     * A story that was told again.
+     * The result of running a scenario.
      *
-     * @param text the whole file, with the present outcomes
-     * @param steps its commands, in order
+     * @param text the complete file, with the current output
+     * @param steps the commands, in order
      */
     record Retold(String text, List<Step> steps) {}
 
@@ -50,12 +53,13 @@ final class Scenario {
     private Scenario() {}
 
     /**
-     * Runs the commands of a story, in a cluster of its own.
+     * Runs the commands of a scenario in a new cluster.
      *
-     * @param name what the story is called in error messages
-     * @param text the story
-     * @return the same story with what the commands print now
-     * @throws AssertionError naming the line, if a command is wrong or the core breaks one of its rules
+     * @param name the name of the scenario in error messages
+     * @param text the scenario
+     * @return the same scenario with the current output of its commands
+     * @throws AssertionError if a command is invalid or the core violates an invariant; the message includes the line
+     *     number
      */
     static Retold retell(String name, String text) {
         ScenarioRunner runner = new ScenarioRunner();
@@ -65,7 +69,8 @@ final class Scenario {
         for (int i = 0; i < lines.size(); ) {
             String line = lines.get(i++);
             if (line.startsWith(INDENT)) {
-                throw new AssertionError(name + " line " + i + ": only the outcome of a command is indented: " + line);
+                throw new AssertionError(
+                        name + " line " + i + ": only the output of a command may be indented: " + line);
             }
             retold.append(line).append('\n');
             if (line.startsWith(COMMAND)) {
@@ -85,7 +90,10 @@ final class Scenario {
         return new Retold(retold.toString(), steps);
     }
 
-    /** An empty line belongs to an outcome if more of the outcome follows it. */
+    /**
+     * {@return the index after the last line of a command's output} An empty line is part of the output if more output
+     * follows.
+     */
     private static int endOfOutcome(List<String> lines, int from) {
         int end = from;
         for (int i = from; i < lines.size(); i++) {

@@ -16,10 +16,13 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** Carries out the commands of a {@link Scenario}, and prints their outcome. {@code docs/internals/scenarios.md} explains each. */
+/**
+ * Executes the commands of a {@link Scenario} and returns their output. {@code docs/internals/scenarios.md} describes
+ * each command.
+ */
 final class ScenarioRunner {
 
-    /** One command: takes the words after its name, prints lines. */
+    /** A command, which consumes the words after its name and returns its output lines. */
     private interface Command {
         List<String> run(Words words);
     }
@@ -27,12 +30,15 @@ final class ScenarioRunner {
     private static final Pattern WORD = Pattern.compile("\"([^\"]*)\"|(\\S+)");
     private static final Pattern LINK = Pattern.compile("(\\d+|\\*)->(\\d+|\\*)");
 
-    /** With this one nobody's time is near T, so that no follower campaigns merely because "campaign" made it forget a leader. */
+    /**
+     * With this seed no node's election timeout is close to T, so a follower does not campaign merely because the
+     * "campaign" command made it time out its leader.
+     */
     private static final long JITTER_SEED = 11;
 
     private final Map<String, Command> commands = new TreeMap<>();
-    private final Set<String> cuts = new HashSet<>(); // "1->2": nothing gets from 1 to 2
-    private final Map<Long, Integer> reads = new LinkedHashMap<>(); // where each was asked
+    private final Set<String> cuts = new HashSet<>(); // "1->2" drops all messages from node 1 to node 2.
+    private final Map<Long, Integer> reads = new LinkedHashMap<>(); // The node of each read, by token.
     private @Nullable Cluster cluster;
 
     ScenarioRunner() {
@@ -63,8 +69,8 @@ final class ScenarioRunner {
      * Runs one command.
      *
      * @param line the command, without the {@code "> "}
-     * @return what it prints
-     * @throws IllegalArgumentException saying what is wrong with it
+     * @return the output lines
+     * @throws IllegalArgumentException if the command is invalid
      */
     List<String> run(String line) {
         Words words = new Words(line);
@@ -72,7 +78,7 @@ final class ScenarioRunner {
         Command command = commands.get(name);
         if (command == null) {
             throw new IllegalArgumentException(
-                    "unknown command '" + name + "'; there are: " + String.join(", ", commands.keySet()));
+                    "unknown command '" + name + "'; valid commands: " + String.join(", ", commands.keySet()));
         }
         List<String> printed = command.run(words);
         words.end();
@@ -138,8 +144,9 @@ final class ScenarioRunner {
     }
 
     /**
-     * Lets the clocks of the followers run until they count their leader as silent, and that of one until it has its
-     * pre-votes. What is said meanwhile to find a leader or to collect garbage is lost, unless it is about this campaign.
+     * Ticks the followers until they time out their leader, and then ticks the given node until it has a quorum of
+     * pre-votes. Election and garbage collection messages sent during that time are dropped, unless they belong to this
+     * campaign.
      */
     private void campaign(Node node) {
         List<Flight> before = List.copyOf(cluster().network);
@@ -219,7 +226,7 @@ final class ScenarioRunner {
         return printed.isEmpty() ? List.of("nothing is in flight") : printed;
     }
 
-    /** What was in flight before the command; not what is said in answer. */
+    /** Delivers the matching messages that are in flight, but not the responses to them. */
     private List<String> deliver(Words words) {
         List<Flight> fits = inFlight(words);
         fits.forEach(cluster()::deliver);
@@ -238,7 +245,7 @@ final class ScenarioRunner {
         Predicate<Flight> which = filter(words);
         List<Flight> fits = cluster().network.stream().filter(which).toList();
         if (fits.isEmpty()) {
-            throw new IllegalArgumentException("no such message is in flight; there are: " + cluster().network);
+            throw new IllegalArgumentException("no such message is in flight; in flight: " + cluster().network);
         }
         return fits;
     }
@@ -293,7 +300,7 @@ final class ScenarioRunner {
                         .collect(Collectors.joining(", "));
     }
 
-    /** {@code [FROM->TO] [Kind] [slot N]}; each part that is missing fits everything. */
+    /** Parses the filter {@code [FROM->TO] [Kind] [slot N]}. An omitted part matches all messages. */
     private Predicate<Flight> filter(Words words) {
         Predicate<Flight> which = flight -> true;
         while (words.more()) {
@@ -307,7 +314,7 @@ final class ScenarioRunner {
             } else {
                 String kind = words.next("a kind of message");
                 if (!ScenarioText.KINDS.contains(kind)) {
-                    throw new IllegalArgumentException("'" + kind + "' is no kind of message; there are: "
+                    throw new IllegalArgumentException("'" + kind + "' is not a message kind; valid kinds: "
                             + String.join(", ", ScenarioText.KINDS));
                 }
                 which = which.and(flight -> ScenarioText.kind(flight.message()).equals(kind));
@@ -320,7 +327,7 @@ final class ScenarioRunner {
 
     private List<String> tick(Words words) {
         Node node = nodeThatIsUp(words);
-        int ticks = words.number("how many ticks");
+        int ticks = words.number("the number of ticks");
         List<Flight> before = List.copyOf(cluster().network);
         for (int i = 0; i < ticks; i++) {
             cluster().tick(node.id);
@@ -333,7 +340,7 @@ final class ScenarioRunner {
     }
 
     private List<String> time(Words words) {
-        cluster().tickAll(words.number("how many ticks"));
+        cluster().tickAll(words.number("the number of ticks"));
         List<String> leaders = new ArrayList<>();
         for (Node node : cluster().nodes()) {
             if (node.isUp() && node.replica().isLeader()) {
@@ -388,7 +395,7 @@ final class ScenarioRunner {
         return List.of("server " + node.id + " is back with what its disk holds");
     }
 
-    // ---- looking ----
+    // ---- inspection ----
 
     private List<String> show(Words words) {
         List<String> printed = new ArrayList<>(ScenarioText.servers(cluster()));
@@ -418,7 +425,7 @@ final class ScenarioRunner {
         return printed;
     }
 
-    /** The words of a command; one in double quotes may hold spaces. */
+    /** The words of a command. A word in double quotes may contain spaces. */
     private static final class Words {
         private final List<String> words = new ArrayList<>();
         private int next;
@@ -471,7 +478,7 @@ final class ScenarioRunner {
 
         void end() {
             if (more()) {
-                throw new IllegalArgumentException("what is this: "
+                throw new IllegalArgumentException("unexpected arguments: "
                         + Arrays.toString(words.subList(next, words.size()).toArray()));
             }
         }

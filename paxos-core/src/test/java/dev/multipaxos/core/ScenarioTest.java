@@ -14,8 +14,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Tells the stories in {@code src/test/resources/scenarios} again and compares every outcome with the file. With {@code
- * -Dscenarios.update=true} it rewrites the files instead; what changed is then reviewed as a diff.
+ * Runs the scenarios in {@code src/test/resources/scenarios} and compares each command's output with the file. With
+ * {@code -Dscenarios.update=true} it rewrites the files instead, so that the changes can be reviewed as a diff.
  */
 class ScenarioTest {
 
@@ -30,7 +30,10 @@ class ScenarioTest {
         }
     }
 
-    /** The sources, not the copy on the class path: that is what a reader reads and an update must change. */
+    /**
+     * {@return the source directory} Readers see, and updates must change, these files and not their copies on the
+     * class path.
+     */
     private static Path directory() {
         Path module = Path.of(System.getProperty("basedir", "")).toAbsolutePath();
         return Stream.of(module, module.resolve("paxos-core"))
@@ -42,7 +45,7 @@ class ScenarioTest {
 
     @ParameterizedTest
     @MethodSource("stories")
-    void a_story_ends_as_it_is_told(String name) throws IOException {
+    void a_scenario_produces_its_recorded_output(String name) throws IOException {
         Path file = directory().resolve(name);
         String told = Files.readString(file);
         Scenario.Retold retold = Scenario.retell(name, told);
@@ -53,21 +56,23 @@ class ScenarioTest {
         if (Boolean.getBoolean("scenarios.update")) {
             if (!retold.text().equals(told)) {
                 Files.writeString(file, retold.text());
-                System.out.println(name + " is rewritten:\n" + changes);
+                System.out.println(name + " was rewritten:\n" + changes);
             }
             return;
         }
         assertThat(changes)
                 .as(
-                        "%s: '-' is what the file says, '+' what happens now. If the change is right, run"
-                                + " mvn test -pl paxos-core -am -Dtest=ScenarioTest -Dsurefire.failIfNoSpecifiedTests=false -Dscenarios.update=true and review the diff",
+                        "%s: '-' is the recorded output, '+' the current output. If the change is correct,"
+                                + " run mvn test -pl paxos-core -am -Dtest=ScenarioTest"
+                                + " -Dsurefire.failIfNoSpecifiedTests=false -Dscenarios.update=true and review the"
+                                + " diff",
                         name)
                 .isEmpty();
         assertThat(retold.text()).as(name).isEqualTo(told);
     }
 
     @Test
-    void stories_are_numbered_without_a_gap() throws IOException {
+    void scenarios_are_numbered_without_a_gap() throws IOException {
         List<String> names = stories().toList();
         for (int i = 0; i < names.size(); i++) {
             assertThat(names.get(i)).startsWith(String.format("%02d-", i + 1));
@@ -75,7 +80,7 @@ class ScenarioTest {
     }
 
     @Test
-    void an_unknown_command_is_named_with_its_line_and_what_there_is() {
+    void an_unknown_command_is_reported_with_its_line_and_the_valid_commands() {
         assertThatThrownBy(() -> Scenario.retell("x.txt", "Prose.\n\n> group 1 2 3\n    old\n\n> elct 1\n"))
                 .hasMessageContaining("x.txt line 6")
                 .hasMessageContaining("'elct'")
@@ -83,23 +88,23 @@ class ScenarioTest {
     }
 
     @Test
-    void words_that_a_command_does_not_take_are_refused() {
+    void invalid_command_arguments_are_rejected() {
         assertThatThrownBy(() -> Scenario.retell("x.txt", "> group 1 2 3\n> elect 1 2\n"))
                 .hasMessageContaining("line 2")
                 .hasMessageContaining("[2]");
         assertThatThrownBy(() -> Scenario.retell("x.txt", "> group 1 2 3\n> deliver Acept\n"))
-                .hasMessageContaining("'Acept' is no kind of message");
+                .hasMessageContaining("'Acept' is not a message kind");
     }
 
     @Test
-    void a_message_that_is_not_there_can_neither_be_delivered_nor_dropped() {
+    void a_message_that_is_not_in_flight_cannot_be_delivered_or_dropped() {
         assertThatThrownBy(() -> Scenario.retell("x.txt", "> group 1 2 3\n> drop Accept\n"))
                 .hasMessageContaining("line 2")
                 .hasMessageContaining("no such message is in flight");
     }
 
     @Test
-    void another_outcome_is_shown_command_by_command_and_the_prose_stays() {
+    void changed_output_is_reported_per_command_and_the_prose_is_preserved() {
         String told = "Prose.\n\n> group 1 2 3\n    something else\n\nMore prose.\n";
         Scenario.Retold retold = Scenario.retell("x.txt", told);
         assertThat(retold.steps()).hasSize(1);

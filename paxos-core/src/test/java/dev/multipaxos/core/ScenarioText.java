@@ -23,10 +23,10 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** What a {@link Scenario} prints: messages in one line, states in tables. */
+/** Formats the output of a {@link Scenario}: messages as single lines, and states as tables. */
 final class ScenarioText {
 
-    /** The kinds of message, as a scenario names them. */
+    /** The names of the message kinds in a scenario. */
     static final TreeSet<String> KINDS = Stream.of(
                     PreVote.class,
                     PreVoteReply.class,
@@ -97,7 +97,7 @@ final class ScenarioText {
         } else if (message instanceof TakeOver wanted) {
             return wanted.ballot().toString();
         }
-        throw new IllegalArgumentException("no words for " + message);
+        throw new IllegalArgumentException("cannot format " + message);
     }
 
     private static String round(long readRound) {
@@ -163,7 +163,10 @@ final class ScenarioText {
         return table(rows);
     }
 
-    /** What every server knows of every slot, and whose votes a leader has counted; empty if nobody knows anything. */
+    /**
+     * {@return a table of each slot's state on each server and the votes that each leader has counted} It is empty if
+     * no server has a slot.
+     */
     static List<String> slots(Cluster cluster) {
         long top = 0;
         List<Node> counting = new ArrayList<>();
@@ -213,13 +216,13 @@ final class ScenarioText {
         return ids.isEmpty() ? NONE : String.join(" ", ids);
     }
 
-    /** What a candidate or leader has merged from the promises for its ballot. */
+    /** {@return the entries that a candidate or leader has merged from the promises for its ballot} */
     static List<String> merge(Node node, Configuration configuration) {
         Proposer.State proposer =
                 (Proposer.State) node.replica().state().memory().proposer();
         Recovery.State recovery = proposer.recovery();
         if (recovery == null) {
-            throw new IllegalArgumentException("server " + node.id + " neither campaigns nor leads");
+            throw new IllegalArgumentException("server " + node.id + " is neither a candidate nor a leader");
         }
         List<List<String>> rows = new ArrayList<>();
         rows.add(List.of("slot", "merged"));
@@ -259,10 +262,13 @@ final class ScenarioText {
         } else if (record instanceof Record.ChosenUpTo prefix) {
             return "ChosenUpTo " + prefix.slot();
         }
-        throw new IllegalArgumentException("no words for " + record);
+        throw new IllegalArgumentException("cannot format " + record);
     }
 
-    /** Columns as wide as their widest cell, two spaces apart; no spaces at the end of a line. */
+    /**
+     * Formats a table. Each column is as wide as its widest cell, columns are two spaces apart, and lines have no
+     * trailing spaces.
+     */
     private static List<String> table(List<List<String>> rows) {
         List<Integer> widths = new ArrayList<>();
         for (List<String> row : rows) {

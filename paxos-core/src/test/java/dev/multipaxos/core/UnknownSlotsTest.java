@@ -22,14 +22,14 @@ import java.util.Random;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** An acceptor that has lost a vote ({@code docs/internals/protocol.md} §12). */
+/** Tests an acceptor that has lost a vote ({@code docs/internals/protocol.md} §12). */
 class UnknownSlotsTest {
 
     private static final Ballot OLD = new Ballot(1, 1);
 
     private final Cluster cluster = Cluster.of(1, 2, 3);
 
-    /** Nodes 1 and 3 vote for a value in slot 1, so that it is chosen; node 1 is gone, node 3 has lost its vote. */
+    /** Lets nodes 1 and 3 choose a value in slot 1. Then node 1 crashes, and node 3 loses its vote. */
     private void choose() {
         cluster.elect(1);
         cluster.settle();
@@ -44,7 +44,7 @@ class UnknownSlotsTest {
     }
 
     @Test
-    void a_promise_names_what_is_lost_and_no_chunk_covers_it() {
+    void a_promise_reports_lost_slots_as_unknown_and_no_chunk_covers_them() {
         choose();
         assertThat(cluster.replica(3).isUnknown(1)).isTrue();
         cluster.step(3, new Input.Received(2, new Prepare(new Ballot(9, 2), 1)));
@@ -55,7 +55,7 @@ class UnknownSlotsTest {
     }
 
     @Test
-    void what_may_have_been_chosen_is_neither_denied_nor_read_past_and_comes_back_with_its_voter() {
+    void a_possibly_chosen_slot_blocks_proposals_and_reads_until_its_other_voter_returns() {
         choose();
         cluster.tickAll(20 * cluster.parameters.electionTicks());
         assertThat(cluster.choices).containsOnlyKeys(1L);
@@ -74,7 +74,7 @@ class UnknownSlotsTest {
     }
 
     @Test
-    void beside_a_vote_that_nothing_lost_can_outdo_it_counts_and_its_next_vote_is_known() {
+    void a_slot_is_recovered_from_a_vote_as_high_as_the_lost_one_and_is_then_no_longer_unknown() {
         cluster.elect(1);
         cluster.settle();
         cluster.propose(1, "chosen");
@@ -90,12 +90,12 @@ class UnknownSlotsTest {
         cluster.crash(3);
         cluster.restart(3);
         assertThat(cluster.replica(3).isUnknown(1))
-                .as("the newer vote is there")
+                .as("the newer vote is on the disk")
                 .isFalse();
     }
 
     @Test
-    void in_a_slot_that_two_others_know_it_is_not_missed() {
+    void a_lost_vote_is_harmless_if_the_two_other_members_report_on_the_slot() {
         cluster.elect(1);
         cluster.settle();
         cluster.propose(1, "lost with its leader");
@@ -110,7 +110,7 @@ class UnknownSlotsTest {
     }
 
     @Test
-    void who_lost_a_slot_counts_there_only_beside_a_high_enough_vote_or_a_choice() {
+    void a_promise_counts_for_a_lost_slot_only_with_a_high_enough_vote_or_a_chosen_value() {
         Configuration three = Configuration.majority(1, 2, 3);
         Ballot ballot = new Ballot(9, 2);
         Ballot lost = new Ballot(5, 1);
@@ -144,15 +144,17 @@ class UnknownSlotsTest {
         recovery.onPromise(
                 1, new Promise(ballot, 1, 1, Long.MAX_VALUE, List.of(new Entry(1, lost, value("new"), false)), 0, 0));
         assertThat(recovery.decides(1, Founders.electorate(three)))
-                .as("a vote as high")
+                .as("a vote at least as high")
                 .isTrue();
         other.onPromise(
                 1,
                 new Promise(ballot, 1, 1, Long.MAX_VALUE, List.of(new Entry(2, Ballot.ZERO, value("x"), true)), 0, 0));
-        assertThat(other.decides(2, Founders.electorate(three))).as("a choice").isTrue();
+        assertThat(other.decides(2, Founders.electorate(three)))
+                .as("a chosen value")
+                .isTrue();
     }
 
-    /** What a node whose disk says this answers to a prepare, as it comes out of the codec at the other end. */
+    /** {@return the response to a Prepare from a node with the given durable state, after encoding and decoding} */
     private List<Promise> answers(List<Entry> entries, List<Unknown> lost) throws WireException {
         Parameters wide = new Parameters(8_192, 16_384, 1, 5, 0, 1 << 20, 1 << 20, 1 << 20);
         Replica replica = new Replica(
@@ -207,7 +209,7 @@ class UnknownSlotsTest {
 
     @Test
     @Tag("long")
-    void three_thousand_lost_slots_with_votes_between_them_are_all_told() throws WireException {
+    void three_thousand_lost_slots_with_votes_between_them_are_all_reported() throws WireException {
         List<Unknown> lost = new ArrayList<>();
         List<Entry> votes = new ArrayList<>();
         for (long slot = 1; slot < 6_000; slot += 2) {
@@ -217,12 +219,14 @@ class UnknownSlotsTest {
         List<Promise> chunks = answers(votes, lost);
         assertThat(chunks).allMatch(chunk -> chunk.unknown().size() <= Promise.UNKNOWN_MAX);
         assertThat(chunks.stream().mapToInt(chunk -> chunk.unknown().size()).sum())
-                .as("each once: all in each of 3,000 chunks would be a hundred megabytes")
+                .as("each range is sent once; repeating all in 3,000 chunks would take 100 MB")
                 .isEqualTo(3_000);
         Collections.shuffle(chunks, new Random(5));
         Recovery recovery = new Recovery(3, 1);
         for (Promise chunk : chunks) {
-            assertThat(recovery.complete()).as("not before the last chunk").isZero();
+            assertThat(recovery.complete())
+                    .as("the promise is incomplete before the last chunk")
+                    .isZero();
             recovery.onPromise(2, chunk);
         }
         assertThat(recovery.complete()).isEqualTo(0b100);
@@ -234,7 +238,7 @@ class UnknownSlotsTest {
 
     @Test
     @Tag("long")
-    void three_thousand_lost_slots_side_by_side_are_all_claimed_none_too_low() throws WireException {
+    void three_thousand_adjacent_lost_slots_are_all_reported_with_high_enough_ballots() throws WireException {
         List<Unknown> lost = new ArrayList<>();
         for (long slot = 1; slot <= 3_000; slot++) {
             lost.add(new Unknown(slot, slot, new Ballot(1 + slot % 7, 1)));
@@ -253,7 +257,7 @@ class UnknownSlotsTest {
     }
 
     @Test
-    void a_state_with_unknown_slots_is_restored_equal_and_says_the_same() {
+    void a_state_with_unknown_slots_is_equal_after_a_restore() {
         choose();
         ReplicaState state = cluster.replica(3).state();
         assertThat(state.durable().unknown()).hasSize(1);
@@ -264,7 +268,7 @@ class UnknownSlotsTest {
     }
 
     @Test
-    void ranges_are_united_cut_and_joined() {
+    void unknown_ranges_can_be_merged_split_and_intersected() {
         Ballot high = new Ballot(7, 2);
         UnknownSlots slots = UnknownSlots.NONE
                 .with(new Unknown(5, 9, OLD))

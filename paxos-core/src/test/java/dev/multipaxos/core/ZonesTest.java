@@ -9,12 +9,18 @@ import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** Quorums that count zones ({@code docs/internals/membership.md} §6): all of those of small clusters, and what a large one survives. */
+/**
+ * Tests quorums that count zones ({@code docs/internals/membership.md} §6): exhaustively for small clusters, and with
+ * selected failures for a large cluster.
+ */
 class ZonesTest {
 
     private static final int MEMBERS_MAX = 7;
 
-    /** Every way to put some members into zones; zones are numbered in the order of their first members. */
+    /**
+     * {@return all assignments of the given number of members to zones} Zones are numbered in the order of their first
+     * members.
+     */
     private static List<int[]> zonings(int members) {
         List<int[]> all = List.of(new int[0]);
         for (int i = 0; i < members; i++) {
@@ -35,7 +41,7 @@ class ZonesTest {
         return IntStream.of(zoning).max().orElse(-1) + 1;
     }
 
-    /** Members from {@code first} on, in these zones. */
+    /** {@return a configuration with the given zones, and with member ids that start at {@code first}} */
     private static Configuration configuration(int first, int[] zoning, Quorums quorums) {
         List<Voter> voters = new ArrayList<>();
         for (int i = 0; i < zoning.length; i++) {
@@ -56,7 +62,7 @@ class ZonesTest {
     }
 
     @Test
-    void any_two_quorums_of_any_small_cluster_meet() {
+    void phase_1_and_phase_2_quorums_intersect_in_every_small_cluster() {
         int counted = 0;
         for (int members = 1; members <= MEMBERS_MAX; members++) {
             long everybody = (1L << members) - 1;
@@ -66,8 +72,8 @@ class ZonesTest {
                 assertThat(configuration.isPhase2Quorum(everybody)).isTrue();
                 for (long some = 0; some <= everybody; some++) {
                     if (configuration.isPhase1Quorum(some) && configuration.isPhase2Quorum(everybody & ~some)) {
-                        throw new AssertionError(
-                                configuration + ": " + Long.toBinaryString(some) + " elects, and all others choose");
+                        throw new AssertionError(configuration + ": " + Long.toBinaryString(some)
+                                + " is a phase-1 quorum, and its complement is a phase-2 quorum");
                     }
                     checkMore(configuration, some);
                 }
@@ -76,21 +82,27 @@ class ZonesTest {
         assertThat(counted).isEqualTo(1 + 3 + 10 + 37 + 151 + 674 + 3263);
     }
 
-    /** One vote more never makes a quorum less of one: so only the largest set that misses a quorum has to be looked at. */
+    /**
+     * Checks that adding a member to a quorum yields a quorum. Only the complement of each phase-1 quorum then needs to
+     * be checked.
+     */
     private static void checkMore(Configuration configuration, long some) {
         for (int i = 0; i < configuration.size(); i++) {
             long more = some | 1L << i;
             if ((configuration.isPhase1Quorum(some) && !configuration.isPhase1Quorum(more))
                     || (configuration.isPhase2Quorum(some) && !configuration.isPhase2Quorum(more))) {
-                throw new AssertionError(
-                        configuration + ": " + Long.toBinaryString(some) + " is one, and not with " + i);
+                throw new AssertionError(configuration + ": " + Long.toBinaryString(some)
+                        + " is a quorum, but not after adding index " + i);
             }
         }
     }
 
-    /** Members 1 to 3 become 2 to 4, from any zones to any others. Seats are given once, and in another order than that of the ids. */
+    /**
+     * Changes the members from 1 to 3 to 2 to 4, with all zone assignments. Member indexes (seats) are assigned once,
+     * and not in the order of the ids.
+     */
     @Test
-    void a_slot_is_judged_by_the_zones_of_its_own_members() {
+    void the_quorums_of_a_slot_use_the_zones_of_the_configuration_that_governs_it() {
         int alpha = 4;
         Parameters parameters = Changes.parameters(alpha);
         for (Configuration before : configurations(1, 3)) {
@@ -127,7 +139,7 @@ class ZonesTest {
     }
 
     @Test
-    void a_zone_and_one_member_of_each_other_may_be_gone() {
+    void the_cluster_survives_the_loss_of_one_zone_and_one_member_of_each_other_zone() {
         Cluster cluster = nine();
         for (int node : new int[] {1, 2, 3, 4, 7}) {
             cluster.crash(node);
@@ -140,11 +152,11 @@ class ZonesTest {
     }
 
     @Test
-    void what_only_one_zone_has_is_not_chosen() {
+    void a_value_with_a_majority_in_only_one_zone_is_not_chosen() {
         Cluster cluster = nine();
         cluster.elect(1);
         cluster.settle();
-        int[] alone = {1, 2, 3, 4, 7}; // five of nine, but no majority of another zone
+        int[] alone = {1, 2, 3, 4, 7}; // Five of nine members, but a majority in only one zone.
         cluster.severed = flight -> IntStream.of(alone).noneMatch(node -> node == flight.to());
         cluster.propose(1, "too near");
         cluster.settle();
@@ -152,7 +164,7 @@ class ZonesTest {
     }
 
     @Test
-    void all_members_have_a_zone_or_none_has() {
+    void either_all_members_have_a_zone_or_none() {
         List<Voter> some = List.of(new Voter(1, 0, "east"), new Voter(2, 0));
         assertThatThrownBy(() -> new Configuration(Quorums.majority(2), some))
                 .isInstanceOf(IllegalArgumentException.class)
