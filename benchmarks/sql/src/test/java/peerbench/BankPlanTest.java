@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 
 class BankPlanTest {
     @Test
-    void what_is_not_said_has_a_default() {
+    void omitted_options_have_defaults() {
         BankPlan plan = BankPlan.parse(new Banks(), "sqlite:force=false", "--clients=2, 16", "--measure=0.5");
 
         assertEquals(List.of(2, 16), plan.clients());
@@ -19,7 +19,7 @@ class BankPlanTest {
     }
 
     @Test
-    void a_word_that_means_nothing_is_named_before_anything_starts() {
+    void an_invalid_argument_is_named_in_the_error() {
         for (String wrong : List.of(
                 "mysql",
                 "sqlite:forced=true",

@@ -16,7 +16,7 @@ class TransfersTest {
     Path folder;
 
     @Test
-    void money_moves_only_if_there_is_enough() throws Exception {
+    void a_transfer_succeeds_only_if_the_balance_is_sufficient() throws Exception {
         try (Bank bank = new SqliteBank(folder, false)) {
             bank.open(3, 100, 1);
 
@@ -29,7 +29,7 @@ class TransfersTest {
     }
 
     @Test
-    void many_clients_leave_in_each_account_what_they_were_told() throws Exception {
+    void balances_match_the_acknowledged_transfers_of_many_clients() throws Exception {
         try (Bank bank = new SqliteBank(folder, false)) {
             bank.open(5, 100, 8);
             Transfers transfers = new Transfers(bank, 5, 100);
@@ -42,7 +42,7 @@ class TransfersTest {
     }
 
     @Test
-    void a_node_that_lost_money_is_named() throws Exception {
+    void a_node_that_lost_money_is_reported() throws Exception {
         Transfers transfers = new Transfers(new LeakingBank(), 2, 100);
         transfers.check();
 
@@ -52,7 +52,7 @@ class TransfersTest {
         assertTrue(complaint.getMessage().startsWith("node 1 has "), complaint.getMessage());
     }
 
-    /** Takes the money, and gives it to nobody. */
+    /** A broken bank that debits the sender but never credits the receiver. */
     private static final class LeakingBank implements Bank {
         private final long[] balances = {100, 100};
 

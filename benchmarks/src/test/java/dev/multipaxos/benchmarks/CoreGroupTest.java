@@ -7,7 +7,7 @@ import dev.multipaxos.core.Value;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What is measured works: a benchmark of a group that stands still would be fast. */
+/** Checks that the benchmarked group makes progress, because a stalled group would appear fast. */
 class CoreGroupTest {
 
     private final Value value = new Value.Batch(0, Bytes.utf8("a command"));
@@ -19,7 +19,7 @@ class CoreGroupTest {
         for (int round = 1; round <= 1_000; round++) {
             assertThat(group.propose(value, 10)).isEqualTo(10L * round);
         }
-        group.tick(); // the last watermark has nothing to ride on
+        group.tick(); // no later message carries the last watermark
 
         assertThat(group.executed()).hasSize(size).containsOnly(10_000L);
     }

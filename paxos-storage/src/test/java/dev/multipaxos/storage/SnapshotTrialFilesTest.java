@@ -23,13 +23,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Snapshots on trial, those that count and those that were dismissed, and a crash at every operation in between. */
+/** Tests unverified, verified and dismissed snapshots, with a crash at every operation between these states. */
 class SnapshotTrialFilesTest {
 
-    /** What a start finds; 0 for no slot. */
+    /** The snapshots that a start finds. Slot 0 means none. */
     private record Found(long latest, long onTrial, boolean dismissed) {}
 
-    /** A step of the store. */
+    /** An operation on the snapshot store. */
     private interface Step {
         void run() throws StorageException;
     }
@@ -38,7 +38,7 @@ class SnapshotTrialFilesTest {
     private final SplittableRandom ids = new SplittableRandom(1);
     private final SplittableRandom random = new SplittableRandom(2);
     private final FileStorage storage = on(disk);
-    private final List<Integer> done = new ArrayList<>(); // operations before each state
+    private final List<Integer> done = new ArrayList<>(); // operation count at which each state was reached
     private final List<Found> states = new ArrayList<>();
 
     private FileStorage on(RecordedDisk used) {
@@ -77,7 +77,7 @@ class SnapshotTrialFilesTest {
 
     @Tag("long")
     @Test
-    void a_crash_at_any_moment_leaves_what_was_said_last_or_what_is_being_said() throws Exception {
+    void a_crash_at_any_operation_leaves_the_last_acknowledged_state_or_the_next_one() throws Exception {
         Fixture.start(storage);
         step(() -> {}, new Found(0, 0, false));
         step(() -> tried(10), new Found(0, 10, false));
@@ -107,7 +107,8 @@ class SnapshotTrialFilesTest {
                         Fixture.start(again);
                         assertThat(found(again))
                                 .as(what)
-                                .isIn(before, next, new Found(before.latest(), 0, before.dismissed())); // makes room
+                                // deleted to free space
+                                .isIn(before, next, new Found(before.latest(), 0, before.dismissed()));
                         crashes[0]++;
                     } catch (StorageException e) {
                         throw new AssertionError(what, e);
@@ -117,12 +118,12 @@ class SnapshotTrialFilesTest {
         }
         assertThat(crashes[0]).isGreaterThan(100);
         assertThat(disk.files().keySet().stream().filter(name -> name.startsWith("snapshot-")))
-                .as("the newest took the place of all, of what was dismissed, too")
+                .as("the newest snapshot replaced all others, including the dismissed one")
                 .hasSize(1);
     }
 
     @Test
-    void a_snapshot_on_trial_is_not_offered_to_anybody_and_one_that_counts_is_not_dismissed() throws Exception {
+    void an_unverified_snapshot_is_not_the_latest_and_a_verified_one_cannot_be_dismissed() throws Exception {
         Fixture.start(storage);
         SnapshotStore.Id counts = commit(storage, 1, 10, content(10, 700));
         SnapshotStore.Id tried = tried(20);
@@ -137,7 +138,7 @@ class SnapshotTrialFilesTest {
     }
 
     @Test
-    void a_trial_ends_either_way_on_a_full_disk() throws Exception {
+    void a_snapshot_can_be_settled_or_dismissed_on_a_full_disk() throws Exception {
         MemoryDisk full = new MemoryDisk();
         try (FileStorage used = Fixture.on(full)) {
             Fixture.start(used);
@@ -161,7 +162,7 @@ class SnapshotTrialFilesTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void what_was_dismissed_gives_its_room_back_when_the_next_is_written(boolean failed) throws Exception {
+    void a_dismissed_snapshot_releases_its_space_when_the_next_one_is_written(boolean failed) throws Exception {
         Fixture.start(storage);
         storage.snapshots().dismiss(tried(10), failed);
         assertThat(storage.snapshots().hasDismissed(1)).isTrue();
@@ -177,10 +178,10 @@ class SnapshotTrialFilesTest {
     }
 
     @Test
-    void a_snapshot_of_this_node_takes_not_the_place_of_a_newer_one_that_came_from_a_member() throws Exception {
+    void a_local_snapshot_does_not_replace_a_newer_one_received_from_a_member() throws Exception {
         Fixture.start(storage);
         commit(storage, 1, 10, content(10, 700));
-        SnapshotStore.Id members = tried(50); // and the state machine is not set to it yet
+        SnapshotStore.Id members = tried(50); // not yet restored into the state machine
         tried(20);
         assertThat(storage.snapshots().onTrial(1)).isEqualTo(members);
         storage.snapshots().settle(members);

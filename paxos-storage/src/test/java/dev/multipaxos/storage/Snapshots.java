@@ -5,7 +5,7 @@ import dev.multipaxos.spi.StorageException;
 import java.io.ByteArrayOutputStream;
 import java.util.SplittableRandom;
 
-/** What the tests of snapshots write and read back. */
+/** Helpers that write and read test snapshots. */
 final class Snapshots {
     private Snapshots() {}
 
@@ -24,12 +24,12 @@ final class Snapshots {
         }
     }
 
-    /** {@return all of it, verified} */
+    /** {@return the entire verified content of a snapshot} */
     static byte[] read(FileStorage storage, SnapshotStore.Id id) throws StorageException {
         ByteArrayOutputStream all = new ByteArrayOutputStream();
         try (SnapshotStore.Reader reader = storage.snapshots().open(id)) {
             if (reader == null) {
-                throw new AssertionError(id + " is not there");
+                throw new AssertionError(id + " does not exist");
             }
             SnapshotStore.verify(reader);
             for (int at = 0; at < id.bytes(); at = all.size()) {

@@ -11,13 +11,13 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The watermarks of small volumes, and of those that say nothing of themselves. */
+/** Tests the watermarks for small volumes and for volumes of unknown size. */
 class SpaceGaugeTest {
     private final MemoryDisk disk = new MemoryDisk();
     private final SpaceGauge gauge = new SpaceGauge(disk, 0, 0);
 
     @Test
-    void six_segments_are_enough_and_the_warning_comes_half_as_early_again_as_the_refusal() throws IOException {
+    void on_a_volume_of_six_segments_the_low_watermark_is_one_and_a_half_times_the_full_watermark() throws IOException {
         disk.volume = 6 * 100_000;
         disk.capacity = 179_999;
         gauge.setSegmentBytes(100_000, false);
@@ -26,7 +26,7 @@ class SpaceGaugeTest {
     }
 
     @Test
-    void smaller_segments_are_advised_only_if_there_are_such() {
+    void smaller_segments_are_advised_only_if_a_valid_size_would_fit() {
         disk.volume = 6 * FileStorage.SEGMENT_BYTES_MIN;
         assertThatThrownBy(() -> gauge.setSegmentBytes(1 << 20, false)).hasMessageContaining("at most 16384 bytes");
         disk.volume--;
@@ -34,7 +34,7 @@ class SpaceGaugeTest {
     }
 
     @Test
-    void a_segment_that_cannot_be_made_is_the_reason_unless_the_room_is_below_the_watermark() throws IOException {
+    void a_failed_preallocation_is_the_reported_reason_unless_free_space_is_below_the_watermark() throws IOException {
         disk.capacity = 4 * SEGMENT_BYTES;
         gauge.setSegmentBytes(SEGMENT_BYTES, false);
         gauge.segmentMade(false);
@@ -45,7 +45,7 @@ class SpaceGaugeTest {
     }
 
     @Test
-    void a_volume_that_says_nothing_is_taken_for_a_large_one(@TempDir Path temp) throws IOException {
+    void a_volume_of_unknown_size_is_treated_as_large(@TempDir Path temp) throws IOException {
         SpaceGauge blind = new SpaceGauge(new FileSystemDisk(temp.resolve("nowhere")), 0, 0);
         blind.setSegmentBytes(SEGMENT_BYTES, false);
         assertThat(blind.space().level()).isEqualTo(Level.PLENTY);

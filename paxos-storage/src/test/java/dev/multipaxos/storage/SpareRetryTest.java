@@ -13,8 +13,7 @@ class SpareRetryTest extends SmallSegments {
     }
 
     @Test
-    void a_segment_that_cannot_be_created_is_still_retried_every_sixteenth_time_after_hundreds_of_failures()
-            throws Exception {
+    void a_failed_preallocation_is_still_retried_every_sixteenth_check_after_hundreds_of_failures() throws Exception {
         write(1, 2);
         disk.capacity = disk.used() + Fixture.SEGMENT_BYTES;
         for (int failures = 0; failures < 200; failures++) {

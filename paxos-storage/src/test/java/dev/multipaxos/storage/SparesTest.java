@@ -18,10 +18,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The next segment is made in advance: when, what it needs, and what is left if that fails. */
+/** Tests when the next segment is preallocated, how much space that needs, and the state after a failure. */
 class SparesTest extends SmallSegments {
 
-    /** What becomes of a segment that is being made. */
+    /** The outcome of a preallocation. */
     enum Outcome {
         MADE,
         NO_ROOM,
@@ -29,7 +29,7 @@ class SparesTest extends SmallSegments {
         THROWS
     }
 
-    /** Only a file that cannot be made says that the disk is full. */
+    /** Sets the watermarks so low that only a failed file creation marks the disk as full. */
     @Override
     FileStorage fresh() {
         return super.fresh().withSpaceWatermarks(2, 1);
@@ -43,7 +43,11 @@ class SparesTest extends SmallSegments {
         return disk.afterPowerLoss(Survivors.NOTHING, new SplittableRandom(1));
     }
 
-    /** The segment that formatting has made is never used again. {@return the one that is in use instead} */
+    /**
+     * Trims the segment that formatting created, which is never reused.
+     *
+     * @return the segment that is active afterwards
+     */
     private String dropTheFirstSegment() throws Exception {
         write(1, 3);
         trim(1, 2);
@@ -54,7 +58,11 @@ class SparesTest extends SmallSegments {
                 .orElseThrow();
     }
 
-    /** Leaves nothing to be done but what follows from a trim of so many segments. {@return the first of them} */
+    /**
+     * Trims some segments, so that only the background work of that trim is pending.
+     *
+     * @return the first trimmed segment
+     */
     private String trimSegments(int count) throws Exception {
         String first = dropTheFirstSegment();
         write(1, 2 * count);
@@ -64,16 +72,16 @@ class SparesTest extends SmallSegments {
     }
 
     @Test
-    void it_is_durable_with_its_full_size_before_it_is_needed() throws Exception {
+    void a_spare_is_durable_with_its_full_size_before_it_is_needed() throws Exception {
         write(1, 2);
-        leave(SEGMENT_BYTES + Reserve.SMALL_BYTES); // No reserve follows, which would force the directory.
+        leave(SEGMENT_BYTES + Reserve.SMALL_BYTES); // No space for a reserve, which would fsync the directory.
         work();
         assertThat(disk.spares()).hasSize(1);
         assertThat(durable().bytes(disk.spares().get(0)).length).isEqualTo(SEGMENT_BYTES);
     }
 
     @Test
-    void it_is_not_made_in_the_room_that_the_small_files_need() throws Exception {
+    void a_spare_does_not_use_the_space_that_the_small_files_need() throws Exception {
         write(1, 2);
         leave(SEGMENT_BYTES + Reserve.SMALL_BYTES - 1);
         work();
@@ -82,7 +90,7 @@ class SparesTest extends SmallSegments {
     }
 
     @Test
-    void a_disk_without_room_for_the_reserve_and_the_small_files_is_full() throws Exception {
+    void a_disk_without_space_for_the_reserve_and_the_small_files_is_full() throws Exception {
         write(1, 2);
         leave(0);
         storage.require(Bytes.utf8("takes space from the reserve"));
@@ -94,7 +102,7 @@ class SparesTest extends SmallSegments {
     }
 
     @Test
-    void a_disk_on_which_the_journal_takes_the_last_room_is_full() throws Exception {
+    void a_disk_whose_last_free_space_the_journal_uses_is_full() throws Exception {
         write(1, 2);
         leave(SEGMENT_BYTES + Reserve.SMALL_BYTES - 1);
         write(1, 1);
@@ -102,7 +110,7 @@ class SparesTest extends SmallSegments {
     }
 
     @Test
-    void nothing_more_is_asked_for_when_it_and_the_reserve_are_there() throws Exception {
+    void no_background_work_is_scheduled_while_a_spare_and_the_reserve_exist() throws Exception {
         write(1, 2);
         work();
         Stored.of(1, ++slot, 10).appendTo(storage);
@@ -111,7 +119,7 @@ class SparesTest extends SmallSegments {
     }
 
     @Test
-    void one_that_cannot_be_filled_leaves_no_file() throws Exception {
+    void a_spare_that_cannot_be_filled_leaves_no_file() throws Exception {
         write(1, 2);
         int open = disk.openFiles;
         disk.writesFailFrom = disk.writes;
@@ -121,7 +129,7 @@ class SparesTest extends SmallSegments {
     }
 
     @Test
-    void none_is_filled_for_a_storage_that_is_closed() throws Exception {
+    void no_spare_is_written_after_the_storage_is_closed() throws Exception {
         write(1, 2);
         storage.close();
         int writes = disk.writes;
@@ -132,8 +140,7 @@ class SparesTest extends SmallSegments {
     }
 
     @Test
-    void one_that_was_refused_is_tried_again_the_sixteenth_time_and_the_disk_is_full_until_it_is_made()
-            throws Exception {
+    void a_rejected_preallocation_is_retried_at_the_sixteenth_check_and_the_disk_is_full_until_then() throws Exception {
         write(1, 2);
         disk.beforeNextSegment = () -> {};
         work();
@@ -147,11 +154,11 @@ class SparesTest extends SmallSegments {
     }
 
     private static void surprise() {
-        throw new IllegalStateException("what no disk should throw");
+        throw new IllegalStateException("unexpected exception from the disk");
     }
 
     @Test
-    void whatever_is_thrown_while_it_is_made_the_disk_counts_as_full() throws Exception {
+    void an_unexpected_exception_during_preallocation_marks_the_disk_as_full() throws Exception {
         write(1, 2);
         disk.beforeNextSegment = SparesTest::surprise;
         assertThatIllegalStateException().isThrownBy(this::work);
@@ -159,7 +166,7 @@ class SparesTest extends SmallSegments {
     }
 
     @Test
-    void it_is_tried_again_at_once_when_the_room_has_grown_by_a_segment() throws Exception {
+    void a_failed_preallocation_is_retried_immediately_when_free_space_has_grown_by_a_segment() throws Exception {
         write(1, 2);
         leave(0);
         work();
@@ -172,7 +179,7 @@ class SparesTest extends SmallSegments {
     }
 
     @Test
-    void a_trimmed_one_that_is_ready_just_after_a_new_one_was_refused_ends_the_want() throws Exception {
+    void a_trimmed_segment_that_becomes_a_spare_after_a_failed_preallocation_clears_the_full_state() throws Exception {
         dropTheFirstSegment();
         write(1, 1);
         work();
@@ -188,7 +195,7 @@ class SparesTest extends SmallSegments {
     }
 
     @Test
-    void a_trimmed_one_has_lost_its_name_durably_before_it_is_written_to() throws Exception {
+    void a_trimmed_segment_is_durably_renamed_before_it_is_overwritten() throws Exception {
         String trimmed = trimSegments(1);
         List<String> meanwhile = new ArrayList<>();
         Runnable beforeItsLastName = () -> meanwhile.addAll(durable().list());
@@ -199,7 +206,7 @@ class SparesTest extends SmallSegments {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void a_trimmed_one_that_cannot_be_opened_or_written_to_is_deleted(boolean opens) throws Exception {
+    void a_trimmed_segment_that_cannot_be_opened_or_written_is_deleted(boolean opens) throws Exception {
         String trimmed = trimSegments(1);
         List<String> others = new ArrayList<>(disk.list());
         others.remove(trimmed);
@@ -212,7 +219,7 @@ class SparesTest extends SmallSegments {
     }
 
     @Test
-    void those_that_are_given_back_are_closed_so_that_their_room_is_free() throws Exception {
+    void released_spares_are_closed_so_that_their_space_is_freed() throws Exception {
         trimSegments(3);
         work();
         assertThat(disk.spares()).hasSize(3);
@@ -224,14 +231,14 @@ class SparesTest extends SmallSegments {
     }
 
     @Test
-    void a_storage_that_is_closed_deletes_nothing_more() throws Exception {
+    void a_closed_storage_deletes_no_more_segments() throws Exception {
         String trimmed = trimSegments(1);
         storage.close();
         work();
         assertThat(disk.bytes(trimmed).length).isEqualTo(SEGMENT_BYTES);
     }
 
-    /** Runs work on a thread of its own until that cannot go on. */
+    /** Runs a task on a new thread, and returns when that thread blocks or ends. */
     private static Thread runUntilItStands(Runnable work) {
         Thread thread = new Thread(work, "beside the test");
         thread.setDaemon(true);
@@ -244,7 +251,7 @@ class SparesTest extends SmallSegments {
 
     @ParameterizedTest
     @EnumSource
-    void the_journal_waits_for_one_that_is_being_made_and_goes_on_whatever_becomes_of_it(Outcome outcome)
+    void the_journal_waits_for_a_running_preallocation_and_continues_after_any_outcome(Outcome outcome)
             throws Exception {
         write(1, 2);
         FutureTask<Long> written = new FutureTask<>(() -> {

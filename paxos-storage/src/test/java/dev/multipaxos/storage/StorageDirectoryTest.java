@@ -16,7 +16,7 @@ import java.util.zip.CRC32C;
 import org.assertj.core.api.Assertions;
 import org.junit.jupiter.api.Test;
 
-/** Whose directory it is, and what must be in it. */
+/** Tests the checks of a directory's identity and of its required files. */
 class StorageDirectoryTest {
     private static final List<Stored> RECORDS = List.of(Stored.of(1, 1, 50), Stored.of(1, 2, 50));
 
@@ -28,7 +28,7 @@ class StorageDirectoryTest {
         return refusal(disk, NODE, FOUNDING);
     }
 
-    /** A refusal leaves the directory as it was, and unlocked. */
+    /** Returns the exception of a refused start, and checks that the start wrote no data. */
     private static StorageException refusal(MemoryDisk disk, int node, Bytes founding) {
         int writes = disk.writes;
         StorageException refused = Assertions.catchThrowableOfType(StorageException.class, () -> {
@@ -43,14 +43,14 @@ class StorageDirectoryTest {
     }
 
     @Test
-    void another_node_is_refused_and_both_are_named() throws Exception {
+    void a_directory_of_another_node_is_refused_with_both_node_ids() throws Exception {
         StorageException refused = refusal(used(), 8, FOUNDING);
         assertThat(refused.code()).isEqualTo(Code.FOREIGN);
         assertThat(refused).hasMessageContaining("node 7").hasMessageContaining("node 8");
     }
 
     @Test
-    void another_foundation_is_refused_and_both_are_named() throws Exception {
+    void a_different_bootstrap_configuration_is_refused_with_both_cluster_ids() throws Exception {
         Bytes other = Bytes.utf8("five founders");
         StorageException refused = refusal(used(), NODE, other);
         assertThat(refused.code()).isEqualTo(Code.FOREIGN);
@@ -72,7 +72,7 @@ class StorageDirectoryTest {
     }
 
     @Test
-    void a_missing_identity_is_not_an_empty_directory() throws Exception {
+    void a_directory_without_its_identity_is_not_treated_as_empty() throws Exception {
         MemoryDisk disk = used();
         disk.remove(Owner.FILE);
         StorageException refused = refusal(disk);
@@ -91,7 +91,7 @@ class StorageDirectoryTest {
     }
 
     @Test
-    void a_missing_manifest_is_named() throws Exception {
+    void a_missing_manifest_is_reported_by_name() throws Exception {
         MemoryDisk disk = used();
         disk.remove(Manifest.FILE);
         StorageException refused = refusal(disk);
@@ -100,7 +100,7 @@ class StorageDirectoryTest {
     }
 
     @Test
-    void one_damaged_copy_of_identity_and_manifest_is_repaired() throws Exception {
+    void one_corrupt_copy_of_the_identity_or_manifest_is_repaired() throws Exception {
         for (String name : List.of(Owner.FILE, Manifest.FILE)) {
             MemoryDisk disk = used();
             disk.bytes(name)[17] ^= 1;
@@ -110,9 +110,9 @@ class StorageDirectoryTest {
         }
     }
 
-    /** As when one half of the file was never written, and the disk still has what was there before. */
+    /** This happens when the write of one half of the file is lost and the disk keeps the old data. */
     @Test
-    void two_whole_copies_that_differ_stop_the_node_whichever_is_older() throws Exception {
+    void two_intact_copies_that_differ_fail_the_start_whichever_is_older() throws Exception {
         for (int older : new int[] {0, 4096}) {
             MemoryDisk disk = used();
             byte[] old = disk.bytes(Manifest.FILE).clone();
@@ -125,7 +125,7 @@ class StorageDirectoryTest {
     }
 
     @Test
-    void a_repair_that_a_crash_interrupted_is_done_again() throws Exception {
+    void a_repair_that_a_crash_interrupted_is_repeated() throws Exception {
         MemoryDisk disk = used();
         byte[] whole = disk.bytes(Owner.FILE).clone();
         disk.bytes(Owner.FILE)[20] ^= 1;
@@ -136,7 +136,7 @@ class StorageDirectoryTest {
     }
 
     @Test
-    void two_damaged_copies_stop_the_node() throws Exception {
+    void two_corrupt_copies_fail_the_start() throws Exception {
         for (String name : List.of(Owner.FILE, Manifest.FILE)) {
             for (int at : new int[] {0, 9, 13, 20}) {
                 MemoryDisk disk = used();
@@ -150,7 +150,7 @@ class StorageDirectoryTest {
     }
 
     @Test
-    void an_empty_identity_or_manifest_is_damage() throws Exception {
+    void an_empty_identity_or_manifest_is_corruption() throws Exception {
         for (String name : List.of(Owner.FILE, Manifest.FILE)) {
             MemoryDisk disk = used();
             disk.put(name, new byte[0]);
@@ -159,7 +159,7 @@ class StorageDirectoryTest {
     }
 
     @Test
-    void an_unknown_version_is_refused_and_both_are_named() throws Exception {
+    void an_unknown_format_is_refused_with_both_versions() throws Exception {
         for (String name : List.of(Owner.FILE, Manifest.FILE)) {
             MemoryDisk disk = used();
             ByteBuffer pages = ByteBuffer.wrap(disk.bytes(name)).order(ByteOrder.LITTLE_ENDIAN);
@@ -201,7 +201,7 @@ class StorageDirectoryTest {
     }
 
     @Test
-    void a_manifest_of_another_storage_is_damage() throws Exception {
+    void a_manifest_of_another_storage_is_corruption() throws Exception {
         MemoryDisk disk = used();
         MemoryDisk other = new MemoryDisk();
         other.ids = new SplittableRandom(99);
@@ -211,7 +211,7 @@ class StorageDirectoryTest {
     }
 
     @Test
-    void files_that_are_not_ours_are_left_alone() throws Exception {
+    void unrelated_files_are_not_deleted() throws Exception {
         MemoryDisk disk = new MemoryDisk();
         for (int start = 0; start < 3; start++) {
             for (String name : List.of("lost+found", "journal-2026.log", "journal-00000000.log", "notes.new")) {
@@ -223,7 +223,7 @@ class StorageDirectoryTest {
     }
 
     @Test
-    void what_a_crash_left_behind_is_removed() throws Exception {
+    void temporary_files_left_by_a_crash_are_deleted() throws Exception {
         MemoryDisk disk = used();
         Fixture.contents(disk);
         List<String> files = disk.list();
@@ -237,7 +237,7 @@ class StorageDirectoryTest {
     }
 
     @Test
-    void a_copied_segment_that_the_manifest_names_gets_its_name() throws Exception {
+    void a_tail_copy_that_the_manifest_lists_gets_its_final_name() throws Exception {
         MemoryDisk disk = used();
         for (String name : disk.journals()) {
             byte[] bytes = disk.bytes(name);

@@ -12,7 +12,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** What holds a segment when many groups are trimmed at once, or one again and again. */
+/** Tests which segments are retained when several groups are trimmed together, or one group repeatedly. */
 class TrimGroupsTest extends SmallSegments {
     private long start(int segment) throws IOException {
         return Places.header(disk, Places.segment(disk, segment)).logicalStart();
@@ -29,7 +29,7 @@ class TrimGroupsTest extends SmallSegments {
     }
 
     @Test
-    void a_group_that_was_copied_holds_no_segment_that_ends_at_or_before_the_copy() throws Exception {
+    void a_copied_group_retains_no_segment_that_ends_at_or_before_the_copy() throws Exception {
         write(1, 9);
         long third = start(2);
         long fourth = start(3);
@@ -40,7 +40,7 @@ class TrimGroupsTest extends SmallSegments {
     }
 
     @Test
-    void the_copy_of_one_group_frees_nothing_that_another_holds() throws Exception {
+    void copying_one_group_frees_no_segment_that_another_group_needs() throws Exception {
         write(1, 2);
         write(2, 1);
         write(1, 4);
@@ -51,7 +51,7 @@ class TrimGroupsTest extends SmallSegments {
     }
 
     @Test
-    void a_group_that_has_gone_is_forgotten_when_its_last_record_is_and_no_other_group_ever() throws Exception {
+    void only_a_removed_group_is_forgotten_and_only_after_its_last_record_is_deleted() throws Exception {
         write(1, 1);
         write(2, 1);
         write(3, 3);
@@ -65,7 +65,7 @@ class TrimGroupsTest extends SmallSegments {
     }
 
     @Test
-    void the_bytes_to_keep_replace_what_any_group_has_asked_for_and_count_to_the_byte() throws Exception {
+    void the_bytes_to_keep_override_the_requests_of_all_groups_and_are_exact() throws Exception {
         write(1, 5);
         long behindTheFirst = storage.durablePosition() - start(1);
         storage.trim(1, 5, storage.durablePosition(), Long.MAX_VALUE);
@@ -76,7 +76,7 @@ class TrimGroupsTest extends SmallSegments {
     }
 
     @Test
-    void what_touches_no_slot_still_holds_its_segment_when_those_before_it_have_gone() throws Exception {
+    void a_record_without_a_slot_retains_its_segment_after_earlier_segments_are_deleted() throws Exception {
         write(1, 3);
         Stored promise = new Stored(1, 3, 0, 0, Bytes.utf8("a promise"));
         promise.appendTo(storage);

@@ -13,10 +13,10 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Obsolete segments go: which, when, and what is there after a crash in between. */
+/** Tests which obsolete segments are deleted and when, and the state after a crash during a trim. */
 class TrimTest extends SmallSegments {
     @Test
-    void what_is_obsolete_is_deleted_in_the_background_and_the_segment_in_use_never() throws Exception {
+    void obsolete_segments_are_deleted_in_the_background_but_the_active_segment_is_kept() throws Exception {
         write(1, 7);
         List<String> before = disk.journals();
         assertThat(before).hasSizeGreaterThanOrEqualTo(4);
@@ -30,7 +30,7 @@ class TrimTest extends SmallSegments {
     }
 
     @Test
-    void a_segment_stays_while_one_group_needs_it_and_all_behind_it() throws Exception {
+    void a_segment_that_one_group_needs_is_kept_with_all_later_segments() throws Exception {
         write(1, 2);
         write(2, 1);
         write(1, 7);
@@ -43,7 +43,7 @@ class TrimTest extends SmallSegments {
     }
 
     @Test
-    void what_touches_no_slot_holds_its_segment_until_it_was_said_again() throws Exception {
+    void a_record_without_a_slot_retains_its_segment_until_it_is_appended_again() throws Exception {
         new Stored(1, 3, 0, 0, Bytes.utf8("a promise")).appendTo(storage);
         storage.sync();
         long end = storage.durablePosition();
@@ -55,7 +55,7 @@ class TrimTest extends SmallSegments {
     }
 
     @Test
-    void of_several_groups_the_one_that_keeps_most_decides_by_what_it_said_last() throws Exception {
+    void the_largest_of_the_latest_keep_requests_of_all_groups_applies() throws Exception {
         write(1, 9);
         long end = storage.durablePosition();
         storage.trim(2, 0, 0, Long.MAX_VALUE);
@@ -69,8 +69,8 @@ class TrimTest extends SmallSegments {
     }
 
     @Test
-    void a_file_that_cannot_be_deleted_is_no_failure_and_the_next_start_tries_again() throws Exception {
-        write(1, 13); // seven segments; of six, three are used again
+    void a_failed_deletion_does_not_fail_the_storage_and_is_retried_at_the_next_start() throws Exception {
+        write(1, 13); // seven segments; three of the six trimmed ones are reused
         disk.deletesFail = true;
         trim(1, 100);
         work();
@@ -82,12 +82,12 @@ class TrimTest extends SmallSegments {
 
         disk.deletesFail = false;
         assertThat(restart()).hasSize(2);
-        assertThat(disk.journals()).hasSize(2); // the one in use then, and the one to which a start has copied the tail
+        assertThat(disk.journals()).hasSize(2); // the formerly active segment and the tail copy
         assertThat(disk.journals().stream().filter(left::contains)).hasSize(1);
     }
 
     @Test
-    void a_segment_that_the_manifest_does_not_name_is_deleted_below_its_start_and_refused_above() throws Exception {
+    void a_segment_that_the_manifest_omits_is_deleted_if_older_and_fails_the_start_if_newer() throws Exception {
         write(1, 5);
         trim(1, 2); // one segment
         work();
@@ -117,7 +117,7 @@ class TrimTest extends SmallSegments {
     }
 
     @Test
-    void the_first_segment_must_begin_where_the_manifest_says() throws Exception {
+    void the_first_segment_must_begin_at_the_position_in_the_manifest() throws Exception {
         write(1, 5);
         trim(1, 2);
         storage.close();
@@ -135,9 +135,12 @@ class TrimTest extends SmallSegments {
         assertThatThrownBy(() -> Fixture.contents(disk)).hasMessageContaining("does not follow");
     }
 
-    /** It begins where the next one does: a start has copied all that it held, and was killed before it cut that off. */
+    /**
+     * Such a segment begins at the same position as the next one. It arises when a start copies all records of the
+     * segment and is killed before it truncates the segment.
+     */
     @Test
-    void a_segment_that_was_left_before_anything_in_it_counted_is_known_for_trimmed() throws Exception {
+    void a_segment_that_was_sealed_without_valid_records_is_recognized_as_trimmed() throws Exception {
         for (int operation = 0; operation < 60; operation++) {
             storage.close();
             MemoryDisk young = new MemoryDisk();
@@ -150,8 +153,8 @@ class TrimTest extends SmallSegments {
                     .filter(name -> young.bytes(name)[48] != 0)
                     .findAny()
                     .orElseThrow();
-            young.bytes(last)[SegmentHeader.BYTES + 2_000] ^= 1; // a write that was not finished
-            young.powerFailsAt = young.operations + operation; // for this process only
+            young.bytes(last)[SegmentHeader.BYTES + 2_000] ^= 1; // simulates a torn write
+            young.powerFailsAt = young.operations + operation; // only kills the process
             storage = on(young);
             try {
                 Fixture.start(storage);
@@ -165,7 +168,7 @@ class TrimTest extends SmallSegments {
             assertThat(Fixture.start(storage)).hasSize(2);
             write(1, 1);
             trim(1, 3);
-            storage.close(); // before anything is deleted
+            storage.close(); // before any file is deleted
             background.clear();
             storage = on(young);
             assertThat(Fixture.start(storage)).extracting(Stored::slotFrom).containsExactly(4L);
@@ -176,14 +179,14 @@ class TrimTest extends SmallSegments {
         return FileStorage.on(another, background::add, another.ids::nextLong).withSegmentBytes(Fixture.SEGMENT_BYTES);
     }
 
-    /** All that the first segment held, the mark of its first life, was not forced: so the next one begins where it did, at 0. */
+    /** The first segment held only the mark of the first run, whose fsync failed, so the next one also begins at 0. */
     @Test
-    void the_first_segment_may_go_though_nothing_in_it_ever_counted() throws Exception {
+    void the_first_segment_can_be_trimmed_even_if_it_never_held_a_durable_record() throws Exception {
         storage.close();
         MemoryDisk young = new MemoryDisk();
         storage = on(young);
         storage.open(NODE, FOUNDING);
-        young.forcesFailFrom = young.forces + 1; // of the mark
+        young.forcesFailFrom = young.forces + 1; // the fsync of the mark
         young.forcesFailTo = young.forces + 2;
         assertThatThrownBy(() -> storage.replay((group, kind, from, to, body) -> {}))
                 .isInstanceOf(StorageException.class);
@@ -201,7 +204,7 @@ class TrimTest extends SmallSegments {
     }
 
     @Test
-    void reading_goes_on_while_files_are_deleted_under_it_and_closes_them() throws Exception {
+    void reads_continue_after_files_are_deleted_and_those_files_are_closed() throws Exception {
         write(1, 9);
         for (long wanted = 1; wanted <= 8; wanted++) {
             storage.read(1, wanted, wanted, 1, (group, kind, from, to, body) -> {});
@@ -217,12 +220,12 @@ class TrimTest extends SmallSegments {
     }
 
     @Test
-    void a_file_that_is_cut_down_under_a_reader_is_no_damage() throws Exception {
+    void a_file_that_is_trimmed_during_a_read_is_not_reported_as_corrupt() throws Exception {
         write(1, 9);
         almostFull();
         disk.beforeNextRead = () -> {
             try {
-                trim(1, 2); // only the file that is open
+                trim(1, 2); // trims only the file that is being read
             } catch (StorageException e) {
                 throw new AssertionError(e);
             }
@@ -235,7 +238,7 @@ class TrimTest extends SmallSegments {
     }
 
     @Test
-    void what_is_trimmed_is_forgotten_in_memory_too() throws Exception {
+    void trimmed_records_are_also_dropped_from_the_index() throws Exception {
         for (int round = 0; round < 50; round++) {
             write(1, 4);
             trim(1, slot);
@@ -252,7 +255,7 @@ class TrimTest extends SmallSegments {
     }
 
     @Test
-    void a_manifest_that_cannot_be_written_fails_the_storage_and_nothing_is_deleted() throws Exception {
+    void a_failed_manifest_write_fails_the_storage_and_deletes_no_segment() throws Exception {
         write(1, 7);
         List<String> before = disk.journals();
         disk.forcesFailFrom = disk.forces;
@@ -281,7 +284,7 @@ class TrimTest extends SmallSegments {
     }
 
     @Test
-    void a_start_whose_journal_knows_a_later_life_than_the_manifest_counts_on_from_there() throws Exception {
+    void the_boot_count_continues_from_the_journal_if_the_manifest_has_a_lower_one() throws Exception {
         byte[] first = disk.bytes(Manifest.FILE).clone();
         for (int life = 2; life <= 5; life++) {
             restart();

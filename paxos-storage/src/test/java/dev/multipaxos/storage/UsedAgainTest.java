@@ -21,13 +21,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Segments that were trimmed become the next ones; which of them, and what is never taken for what. */
+/** Tests which trimmed segments are reused, and that their old content is never mistaken for new records. */
 class UsedAgainTest extends SmallSegments {
     @Test
-    void what_was_trimmed_becomes_the_next_segments() throws Exception {
+    void trimmed_segments_are_reused_as_the_next_segments() throws Exception {
         write(1, 11);
         List<String> before = segments();
-        trim(1, 8); // the first one, which was there when this process began, goes
+        trim(1, 8); // the first segment existed at startup, so it is deleted
         work();
         assertThat(segments()).hasSize(before.size() - 4);
         assertThat(disk.spares()).hasSize(3);
@@ -64,12 +64,12 @@ class UsedAgainTest extends SmallSegments {
     }
 
     @Test
-    void a_batch_fills_the_page_that_it_begins_so_that_nothing_need_be_read_for_it() throws Exception {
+    void a_batch_pads_a_new_page_with_zeros_so_that_the_page_need_not_be_read_first() throws Exception {
         write(1, 9);
         trim(1, 6);
         work();
         write(1, 1);
-        write(1, 1); // in another segment, 3,000 bytes and two heads
+        write(1, 1); // in the next segment: 3,000 bytes and two headers
         String name = segments().stream().filter(this::usedBefore).findAny().orElseThrow();
         byte[] bytes = disk.bytes(name);
         int end = (int) (storage.durablePosition() - header(name).logicalStart()) + SegmentHeader.BYTES;
@@ -78,14 +78,14 @@ class UsedAgainTest extends SmallSegments {
         assertThat(Arrays.copyOfRange(bytes, end, page)).containsOnly(0);
         assertThat(Arrays.copyOfRange(bytes, page, page + 8)).isNotEqualTo(new byte[8]);
 
-        Stored.of(1, ++slot, 20).appendTo(storage); // goes into a page that is begun
+        Stored.of(1, ++slot, 20).appendTo(storage); // fits into the partly written page
         disk.bytes(name)[page - 1] = 1;
         storage.sync();
         assertThat(disk.bytes(name)[page - 1]).isEqualTo((byte) 1);
     }
 
     @Test
-    void of_many_that_were_trimmed_three_are_kept_and_none_when_the_storage_is_closed() throws Exception {
+    void at_most_three_trimmed_segments_are_kept_and_none_after_close() throws Exception {
         write(1, 19);
         trim(1, 100);
         work();
@@ -96,7 +96,7 @@ class UsedAgainTest extends SmallSegments {
     }
 
     @Test
-    void a_disk_that_is_nearly_full_gets_all_room_back() throws Exception {
+    void no_trimmed_segment_is_kept_on_a_nearly_full_disk() throws Exception {
         write(1, 9);
         almostFull();
         trim(1, 100);
@@ -106,7 +106,7 @@ class UsedAgainTest extends SmallSegments {
     }
 
     @Test
-    void one_of_another_size_is_not_used_again() throws Exception {
+    void a_segment_of_a_different_size_is_not_reused() throws Exception {
         Stored.of(1, ++slot, 20_000).appendTo(storage);
         storage.sync();
         write(1, 1);
@@ -118,7 +118,7 @@ class UsedAgainTest extends SmallSegments {
     }
 
     @Test
-    void where_names_cannot_be_made_durable_nothing_is_used_again() throws Exception {
+    void no_segment_is_reused_if_the_directory_fsync_fails() throws Exception {
         write(1, 9);
         trim(1, 100);
         disk.directorySyncsFail = true;
@@ -131,14 +131,14 @@ class UsedAgainTest extends SmallSegments {
     }
 
     @Test
-    void a_file_that_is_used_again_under_a_reader_is_no_damage() throws Exception {
+    void a_file_that_is_reused_during_a_read_is_not_reported_as_corrupt() throws Exception {
         write(1, 9);
-        storage.read(1, 1, 9, Long.MAX_VALUE, new Fixture.Patient()); // all files are open
+        storage.read(1, 1, 9, Long.MAX_VALUE, new Fixture.Patient()); // opens all files
         disk.beforeNextRead = () -> {
             try {
                 trim(1, 4);
                 work();
-                write(1, 2); // into one of them
+                write(1, 2); // writes into a reused file
             } catch (Exception e) {
                 throw new AssertionError(e);
             }
@@ -151,11 +151,11 @@ class UsedAgainTest extends SmallSegments {
     }
 
     @Test
-    void a_tail_that_was_not_finished_is_cut_where_records_of_an_earlier_use_follow() throws Exception {
+    void a_torn_tail_is_discarded_even_if_old_records_follow_it_in_a_reused_file() throws Exception {
         write(1, 9);
         trim(1, 6);
         work();
-        write(1, 2); // the last one alone in its segment
+        write(1, 2); // the last record is alone in its segment
         String last = last();
         assertThat(usedBefore(last)).isTrue();
         MemoryDisk killed = disk.copy();
@@ -167,7 +167,7 @@ class UsedAgainTest extends SmallSegments {
     }
 
     @Test
-    void what_an_earlier_process_has_written_is_not_used_again() throws Exception {
+    void segments_written_by_an_earlier_process_are_not_reused() throws Exception {
         write(1, 9);
         restart();
         write(1, 9);
@@ -181,7 +181,10 @@ class UsedAgainTest extends SmallSegments {
         assertThat(disk.spares()).isEmpty();
     }
 
-    /** A body of ones, so that sectors of both uses are equal: those the disk has lost for good, whatever is written there. */
+    /**
+     * Creates a record whose bytes are all 1, so that a reused file is rewritten with identical sectors. After a failed
+     * fsync, {@link MemoryDisk} never writes such unchanged sectors.
+     */
     private static Stored ones(long slot, int bytes) {
         byte[] body = new byte[bytes];
         Arrays.fill(body, (byte) 1);
@@ -208,9 +211,9 @@ class UsedAgainTest extends SmallSegments {
         assertThat(Fixture.contents(after)).extracting(Stored::slotFrom).endsWith(last);
     }
 
-    /** The last page is all that is behind the end: the file keeps its size though its tail is cut off. */
+    /** Only the rest of the last page follows the end, so discarding the tail does not change the file size. */
     @Test
-    void one_whose_force_failed_in_its_last_page_is_not_used_again() throws Exception {
+    void a_segment_whose_fsync_failed_in_its_last_page_is_not_reused() throws Exception {
         int[] sizes = {2_000, 4_200, 500};
         for (slot = 1; slot <= 5; slot++) {
             appendAndSync(ones(slot, sizes[(int) (slot % 3)]));
@@ -228,10 +231,10 @@ class UsedAgainTest extends SmallSegments {
         }
     }
 
-    /** The start that copied the tail was killed before it cut it off. */
+    /** The start that copied the tail was killed before it truncated the old segment. */
     @Tag("long")
     @Test
-    void one_whose_force_failed_and_whose_tail_was_not_cut_off_is_not_used_again() throws Exception {
+    void a_segment_whose_fsync_failed_and_whose_tail_was_not_truncated_is_not_reused() throws Exception {
         for (int operation = 0; operation < 60; operation++) {
             storage.close();
             background.clear();
@@ -242,7 +245,7 @@ class UsedAgainTest extends SmallSegments {
                 appendAndSync(ones(slot, 3_000));
             }
             failToForce(ones(slot, 3_000));
-            disk.powerFailsAt = disk.operations + operation; // for this process only
+            disk.powerFailsAt = disk.operations + operation; // only kills the process
             try {
                 restart();
             } catch (MemoryDisk.PowerLoss killed) {
@@ -262,7 +265,7 @@ class UsedAgainTest extends SmallSegments {
         }
     }
 
-    /** {@return the manifest that does not name the last segment yet, in which there is one record} */
+    /** {@return a stale manifest that omits the last segment, which holds one record} */
     private byte[] manifestBeforeTheLastSegment() throws Exception {
         write(1, 9);
         trim(1, 6);
@@ -274,7 +277,7 @@ class UsedAgainTest extends SmallSegments {
     }
 
     @Test
-    void an_old_manifest_is_noticed_by_the_first_records_behind_it() throws Exception {
+    void a_stale_manifest_is_detected_by_the_first_records_of_an_omitted_segment() throws Exception {
         byte[] old = manifestBeforeTheLastSegment();
         MemoryDisk after = disk.afterPowerLoss(MemoryDisk.Survivors.NOTHING, new SplittableRandom(1));
         assertThat(Fixture.contents(after.copy())).hasSize(5);
@@ -282,11 +285,12 @@ class UsedAgainTest extends SmallSegments {
         assertThatThrownBy(() -> Fixture.contents(after)).hasMessageContaining("is an old copy");
     }
 
-    /** What looks like a header of a batch is worth a CRC, and that reads as far as it says it reaches. */
+    /** Recovery computes the CRC of any bytes that resemble a batch header, which reads their declared length. */
     @Tag("long")
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void a_start_reads_little_whatever_clients_have_stored_there_before(boolean wellMade) throws Exception {
+    void a_start_reads_a_bounded_amount_even_if_old_client_data_resembles_batch_headers(boolean wellMade)
+            throws Exception {
         int segmentBytes = 4 * 1024 * 1024;
         storage.close();
         disk = new MemoryDisk();
@@ -324,7 +328,7 @@ class UsedAgainTest extends SmallSegments {
     }
 
     @Test
-    void its_new_name_is_durable_before_it_is_there_to_be_taken() throws Exception {
+    void the_new_name_of_a_reused_file_is_durable_before_it_becomes_a_spare() throws Exception {
         write(1, 9);
         trim(1, 2);
         work();
@@ -337,7 +341,7 @@ class UsedAgainTest extends SmallSegments {
     }
 
     @Test
-    void a_storage_that_is_closed_while_it_takes_one_over_leaves_nothing_open_and_no_spare() throws Exception {
+    void closing_while_a_file_is_being_recycled_leaves_no_open_file_and_no_spare() throws Exception {
         write(1, 9);
         trim(1, 2);
         work();
@@ -349,7 +353,7 @@ class UsedAgainTest extends SmallSegments {
     }
 
     @Test
-    void what_is_taken_over_when_the_storage_is_closed_already_stays_for_the_next_start() throws Exception {
+    void a_trimmed_file_that_is_processed_after_close_is_left_for_the_next_start() throws Exception {
         write(1, 9);
         trim(1, 6);
         int open = disk.openFiles;
@@ -361,7 +365,7 @@ class UsedAgainTest extends SmallSegments {
     }
 
     @Test
-    void a_disk_that_is_nearly_full_later_gets_back_all_but_one() throws Exception {
+    void all_spares_but_one_are_deleted_when_the_disk_becomes_nearly_full() throws Exception {
         write(1, 11);
         trim(1, 8);
         work();
@@ -373,9 +377,9 @@ class UsedAgainTest extends SmallSegments {
         assertThat(restart()).extracting(Stored::slotFrom).containsExactly(9L, 10L, 11L, 12L, 13L);
     }
 
-    /** What a disk cannot read may be records. */
+    /** An unreadable page may contain records, so the segment must not be deleted. */
     @Test
-    void an_old_manifest_is_noticed_or_a_page_that_cannot_be_read_named() throws Exception {
+    void a_stale_manifest_fails_the_start_even_if_a_page_of_the_omitted_segment_is_unreadable() throws Exception {
         byte[] old = manifestBeforeTheLastSegment();
         String last = last();
         disk.put(Manifest.FILE, old);

@@ -18,13 +18,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Does what {@code docs/guide/encryption.md} says, on a real disk: with a file of keys, and with a service that wraps
- * them.
- */
+/** Runs the examples of {@code docs/guide/encryption.md} on a real disk: a key file, and a service that wraps keys. */
 class WrappedKeysTest {
 
-    /** A service that gives no key away, but encrypts and decrypts small things with it. */
+    /** A service that wraps and unwraps keys without revealing its own key. */
     private static final class KeyService {
         private final SecretKeySpec own = new SecretKeySpec(new byte[32], "AES");
 
@@ -40,12 +37,12 @@ class WrappedKeysTest {
                 cipher.init(Cipher.UNWRAP_MODE, own);
                 return cipher.unwrap(wrapped, "AES", Cipher.SECRET_KEY).getEncoded();
             } catch (GeneralSecurityException e) {
-                throw new IOException("the service has not wrapped this", e);
+                throw new IOException("the key was not wrapped by this service", e);
             }
         }
     }
 
-    /** The id of a key is the wrapped key itself, so nothing else need be kept. */
+    /** The id of a key is the wrapped key itself, so no other state is needed. */
     record WrappedKeys(KeyService service, String current) implements StorageKeys {
         @Override
         public SecretKey key(String id) throws IOException {
@@ -66,7 +63,7 @@ class WrappedKeysTest {
     }
 
     @Test
-    void keys_come_from_a_file(@TempDir Path temp) throws Exception {
+    void keys_can_be_read_from_a_file(@TempDir Path temp) throws Exception {
         Path directory = temp.resolve("data");
         Path keyFile = temp.resolve("storage.keys");
         Files.writeString(keyFile, "2026 " + Base64.getEncoder().encodeToString(new byte[32]));
@@ -76,7 +73,7 @@ class WrappedKeysTest {
         }
     }
 
-    /** It answers when the storage is opened, and then never again. */
+    /** A key service that responds while the storage is opened, and hangs afterwards. */
     private static final class SilentService implements StorageKeys {
         private final CountDownLatch asked = new CountDownLatch(1);
         private final CountDownLatch over = new CountDownLatch(1);
@@ -91,7 +88,7 @@ class WrappedKeysTest {
                 try {
                     over.await();
                 } catch (InterruptedException e) {
-                    throw new IllegalStateException("nobody interrupts this thread", e);
+                    throw new IllegalStateException("unexpected interrupt", e);
                 }
             }
             return "only";
@@ -106,7 +103,7 @@ class WrappedKeysTest {
 
     @Test
     @Timeout(120)
-    void a_service_that_does_not_answer_any_more_holds_nothing_up(@TempDir Path temp) throws Exception {
+    void a_hanging_key_service_blocks_neither_the_storage_nor_process_exit(@TempDir Path temp) throws Exception {
         SilentService service = new SilentService();
         List<Stored> written = new ArrayList<>();
         try (FileStorage storage = FileStorage.at(temp, service).withSegmentBytes(Fixture.SEGMENT_BYTES)) {
@@ -125,7 +122,7 @@ class WrappedKeysTest {
     }
 
     @Test
-    void a_service_wraps_the_keys(@TempDir Path temp) throws Exception {
+    void keys_can_be_wrapped_by_a_service(@TempDir Path temp) throws Exception {
         KeyService service = new KeyService();
         String first = Base64.getEncoder().encodeToString(service.wrap(new byte[32]));
         live(FileStorage.at(temp, new WrappedKeys(service, first)), List.of());

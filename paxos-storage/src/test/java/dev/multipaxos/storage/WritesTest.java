@@ -11,10 +11,10 @@ class WritesTest {
     private final MemoryDisk disk = new MemoryDisk();
 
     @Test
-    void zeros_are_forced_in_portions_so_that_the_journal_never_waits_for_a_whole_segment() throws IOException {
+    void zeros_are_fsynced_in_portions_so_that_the_journal_never_waits_for_an_entire_segment() throws IOException {
         try (DiskFile file = disk.create("new")) {
             assertThat(Writes.zeros(file, Writes.ZEROS_BYTES, () -> false)).isTrue();
-            assertThat(disk.forces).as("the last portion is the caller's").isZero();
+            assertThat(disk.forces).as("the caller fsyncs the last portion").isZero();
             assertThat(Writes.zeros(file, 5L * Writes.ZEROS_BYTES + 1, () -> false))
                     .isTrue();
             assertThat(disk.forces).isEqualTo(5);
@@ -23,7 +23,7 @@ class WritesTest {
     }
 
     @Test
-    void zeros_that_are_given_up_say_so_also_behind_the_last_write() throws IOException {
+    void a_cancelled_zero_fill_returns_false_even_after_its_last_write() throws IOException {
         try (DiskFile file = disk.create("new")) {
             assertThat(Writes.zeros(file, 10, () -> disk.writes > 0)).isFalse();
         }

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A state of 200 MB in processes of 64 MB each: written, sent, installed and read back as a stream. */
+/** Streams a 200 MB snapshot through processes with 64 MB of heap: it is written, sent, installed and restored. */
 class BigSnapshotIT {
     private static final Duration PATIENCE = Duration.ofMinutes(2);
     private static final int HEAP_MIB = 64;
@@ -34,10 +34,10 @@ class BigSnapshotIT {
                 cluster.server(BigCluster.AWAY).kill();
                 long executed = cluster.outgrowJournals(client);
                 cluster.server(BigCluster.AWAY).start();
-                await("the installation").atMost(PATIENCE).until(() -> {
+                await("the snapshot is installed").atMost(PATIENCE).until(() -> {
                     assertThat(cluster.server(BigCluster.AWAY).isAlive())
                             .as(
-                                    "member %d, which says %s",
+                                    "member %d, with output %s",
                                     BigCluster.AWAY,
                                     cluster.server(BigCluster.AWAY).output())
                             .isTrue();
@@ -46,7 +46,7 @@ class BigSnapshotIT {
                 assertThat(late.read(Consistency.LINEARIZABLE, Bytes.EMPTY).join())
                         .isEqualTo(executed);
 
-                cluster.server(BigCluster.AWAY).kill(); // and from its own disk
+                cluster.server(BigCluster.AWAY).kill(); // now restore from the member's own disk
                 cluster.server(BigCluster.AWAY).start();
                 assertThat(late.read(Consistency.LINEARIZABLE, Bytes.EMPTY).join())
                         .isEqualTo(executed);

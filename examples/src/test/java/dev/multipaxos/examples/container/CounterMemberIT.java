@@ -23,18 +23,18 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * What Kubernetes does to members, done to processes: they start together, before anybody knows their names; they are told to end with
- * SIGTERM, and come back on their volumes at other addresses. The names are in a file that takes the place of DNS.
+ * Imitates Kubernetes with plain processes. The members start together before their names resolve, are stopped with
+ * SIGTERM, and restart on their volumes at other addresses. A hosts file replaces DNS.
  */
 class CounterMemberIT {
     private static final Duration PATIENCE = Duration.ofSeconds(90);
     private static final int MEMBERS = 3;
-    private static final int TERMINATED = 128 + 15; // what a process exits with that SIGTERM has ended
+    private static final int TERMINATED = 128 + 15; // exit code after SIGTERM
 
     private final HttpClient http =
             HttpClient.newBuilder().connectTimeout(PATIENCE).build();
-    private final List<Integer> ports = FreePorts.find(2 * MEMBERS); // those of the members, then those for probes
-    private final String[] hosts = {"127.0.1.1", "127.0.1.2", "127.0.1.3"}; // all are this machine
+    private final List<Integer> ports = FreePorts.find(2 * MEMBERS); // member ports, then probe ports
+    private final String[] hosts = {"127.0.1.1", "127.0.1.2", "127.0.1.3"}; // loopback addresses
     private final List<ServerProcess> pods = new ArrayList<>();
 
     @TempDir
@@ -67,11 +67,11 @@ class CounterMemberIT {
     }
 
     @Test
-    void members_find_each_other_by_names_that_are_known_late_and_lead_elsewhere_after_a_restart() throws IOException {
+    void members_connect_when_their_names_resolve_late_and_when_an_address_changes() throws IOException {
         IntStream.range(0, MEMBERS).forEach(this::start);
         IntStream.range(0, MEMBERS).forEach(pod -> awaitCode(pod, "live", 200));
         assertThat(ask(0, "ready").statusCode()).isEqualTo(503);
-        await("a name that is not known")
+        await("a log line about an unresolved name")
                 .atMost(PATIENCE)
                 .until(() -> pods.get(0).output().contains("its name cannot be resolved"));
 
@@ -90,21 +90,23 @@ class CounterMemberIT {
         start(2);
         IntStream.range(0, MEMBERS).forEach(pod -> awaitCode(pod, "whole", 200));
 
-        pods.get(0).kill(); // from now on the member that has moved is needed
+        pods.get(0).kill(); // the quorum now needs the member that has moved
         awaitCode(2, "ready", 200);
         assertThat(ask(2, "add").body()).isEqualTo("3\n");
 
         emptyVolume(0);
         start(0);
-        await("it is refused")
+        await("the member with the empty volume is refused")
                 .atMost(PATIENCE)
                 .until(() -> pods.get(0).output().contains("node 1 has lost its memory"));
-        await("it ends").atMost(PATIENCE).until(() -> !pods.get(0).isAlive());
+        await("the refused member exits")
+                .atMost(PATIENCE)
+                .until(() -> !pods.get(0).isAlive());
 
         pods.get(1).kill();
         awaitCode(2, "ready", 503);
         assertThat(ask(2, "live").statusCode())
-                .as("to start it again would help nobody")
+                .as("a member without a quorum stays live, because a restart would not help")
                 .isEqualTo(200);
     }
 
@@ -139,10 +141,10 @@ class CounterMemberIT {
     }
 
     private void awaitCode(int pod, String probe, int code) {
-        await(probe + " of " + pod + " answers " + code)
+        await(probe + " probe of pod " + pod + " returns " + code)
                 .atMost(PATIENCE)
-                .failFast("it has ended", () -> !pods.get(pod).isAlive())
-                .ignoreExceptions() // it does not listen yet
+                .failFast("the process has exited", () -> !pods.get(pod).isAlive())
+                .ignoreExceptions() // not listening yet
                 .until(() -> ask(pod, probe).statusCode() == code);
     }
 

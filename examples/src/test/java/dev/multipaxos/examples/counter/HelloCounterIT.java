@@ -22,7 +22,7 @@ class HelloCounterIT {
     private static final Pattern OUTPUT = Pattern.compile("added one: (\\d+), read back: (\\d+)");
 
     @Test
-    void three_processes_count_to_three_and_go_on_from_there_when_they_are_started_again(@TempDir Path directory) {
+    void three_processes_count_to_three_and_continue_from_there_after_a_restart(@TempDir Path directory) {
         IntStream.rangeClosed(7001, 7003)
                 .forEach(port ->
                         assumeThat(isFree(port)).as("port %d is free", port).isTrue());
@@ -40,16 +40,15 @@ class HelloCounterIT {
                 .toList();
         try {
             nodes.forEach(ServerProcess::start);
-            await("all three have read back")
+            await("all three nodes have printed their result")
                     .atMost(PATIENCE)
-                    .failFast(
-                            "a node has ended by itself", () -> !nodes.stream().allMatch(ServerProcess::isAlive))
+                    .failFast("a node has exited", () -> !nodes.stream().allMatch(ServerProcess::isAlive))
                     .until(() -> nodes.stream()
                             .allMatch(node -> OUTPUT.matcher(node.output()).find()));
             return nodes.stream().map(HelloCounterIT::added).toList();
         } finally {
             nodes.forEach(node -> System.err.print(node.output()));
-            nodes.forEach(ServerProcess::kill); // they do not listen to their input
+            nodes.forEach(ServerProcess::kill); // they ignore the end of their input
         }
     }
 

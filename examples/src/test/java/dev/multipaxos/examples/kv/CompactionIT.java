@@ -17,7 +17,7 @@ import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** The past goes: from the disks, while a member is away, and from memory, when it is back. */
+/** Checks that old log entries are deleted from the disks while a member is down, and from memory after it returns. */
 class CompactionIT {
     private static final int MIB = 1 << 20;
     private static final int SEGMENT_MIB = 4;
@@ -29,13 +29,14 @@ class CompactionIT {
     private static final int OUTSTANDING = 4;
 
     /**
-     * Growth until a snapshot is taken, as much again while it is written, the tail, and segments: the one that is kept whole for
-     * its last record, the one in use, the next one, and one that is being deleted. Beside that two snapshots of the live state.
+     * The limit on the size of a data directory. It allows for the log growth until a snapshot is taken, the same
+     * growth while the snapshot is written, the retained tail, two snapshots of the live state, and four segments: one
+     * kept for its last record, the active one, the next one, and one that is being deleted.
      */
     private static final long DIRECTORY_BYTES_MAX =
             (2L * SNAPSHOT_EVERY_MIB + KEEP_MIB + 4L * SEGMENT_MIB) * MIB + 2L * (Rewrites.KEYS + 1) * VALUE_BYTES;
 
-    /** What may be left in memory that was not there before: the live state, twice while it is replaced, and buffers. */
+    /** The limit on heap growth. It allows for buffers and for two copies of the live state while it is replaced. */
     private static final long HEAP_GROWTH_BYTES_MAX = 8L * MIB;
 
     @RegisterExtension
@@ -48,7 +49,7 @@ class CompactionIT {
             Integer.toString(KEEP_MIB));
 
     @Test
-    void two_hundred_megabytes_over_ten_keys_leave_the_ten_values_and_the_one_that_was_away_gets_a_snapshot()
+    void disk_and_heap_stay_bounded_under_200_mb_of_overwrites_and_a_lagging_member_gets_a_snapshot()
             throws IOException {
         int leader = cluster.start();
         int away = cluster.others(leader).get(0);
@@ -79,11 +80,11 @@ class CompactionIT {
                 .as("content hashes")
                 .containsOnly(cluster.survey().status(leader).orElseThrow().contentHash());
         for (int id : cluster.addresses().keySet()) {
-            await("a small directory of server " + id)
+            await("the directory of server " + id + " is below its limit")
                     .atMost(KvCluster.PATIENCE)
                     .until(() -> bytes(cluster.data(id)) < DIRECTORY_BYTES_MAX);
             long before = heapBefore.getOrDefault(id, 0L);
-            await("a small heap of server " + id)
+            await("the heap of server " + id + " is below its limit")
                     .atMost(KvCluster.PATIENCE)
                     .untilAsserted(() -> assertThat(heapBytes(cluster.server(id)) - before)
                             .as("growth of the live heap in bytes")
@@ -99,7 +100,7 @@ class CompactionIT {
         return heaps;
     }
 
-    /** What is reachable, after a full collection. */
+    /** {@return the size of the reachable objects after a full garbage collection} */
     private static long heapBytes(ServerProcess server) throws IOException {
         String jcmd = Path.of(System.getProperty("java.home"), "bin", "jcmd").toString();
         Process histogram = new ProcessBuilder(List.of(jcmd, Long.toString(server.pid()), "GC.class_histogram"))
@@ -109,7 +110,7 @@ class CompactionIT {
         String total = said.lines()
                 .filter(line -> line.startsWith("Total"))
                 .findFirst()
-                .orElseThrow(() -> new IllegalStateException("jcmd says no total: " + said));
+                .orElseThrow(() -> new IllegalStateException("jcmd printed no total: " + said));
         return Long.parseLong(total.trim().replaceFirst("Total +[0-9]+ +", ""));
     }
 
@@ -123,7 +124,7 @@ class CompactionIT {
             try {
                 bytes += Files.size(file);
             } catch (NoSuchFileException e) {
-                // deleted meanwhile, as it should be
+                // The server deleted the file after it was listed.
             }
         }
         return bytes;

@@ -29,7 +29,7 @@ class ConfigurationIT {
     }
 
     @Test
-    void a_server_that_is_told_nonsense_says_all_that_is_wrong_and_exits() throws IOException {
+    void a_server_with_invalid_options_reports_all_errors_and_exits() throws IOException {
         Path file = Files.writeString(cluster.directory().resolve("file"), "no directory");
         try (ServerProcess server = process(
                 "wrong",
@@ -53,7 +53,7 @@ class ConfigurationIT {
     }
 
     @Test
-    void a_server_of_another_cluster_is_refused_with_the_difference_and_the_cluster_goes_on() {
+    void a_server_of_another_cluster_is_refused_with_the_reason_and_the_cluster_keeps_working() {
         cluster.start();
         SortedMap<Integer, String> members = new TreeMap<>(cluster.addresses());
         members.put(2, "127.0.0.1:" + FreePorts.find(1).get(0));
@@ -70,7 +70,7 @@ class ConfigurationIT {
                         cluster.directory().resolve("foreign").toString(),
                         "--end-with-input"))) {
             foreign.start();
-            await("both sides say why")
+            await("both sides log the reason")
                     .atMost(KvCluster.PATIENCE)
                     .until(() -> saysWhy(foreign) && saysWhy(cluster.server(1)));
             try (PaxosClient<KvCommand, KvAnswer> client = cluster.client(KvCluster.PATIENCE, 1, 2, 3)) {
@@ -111,7 +111,7 @@ class ConfigurationIT {
     }
 
     @Test
-    void a_watcher_is_told_of_each_change() {
+    void watch_prints_each_change() {
         cluster.start();
         StringWriter printed = new StringWriter();
         CompletableFuture<Void> watch = CompletableFuture.runAsync(
@@ -128,7 +128,7 @@ class ConfigurationIT {
         await(text).atMost(KvCluster.PATIENCE).until(() -> printed.toString().endsWith(text));
     }
 
-    /** Runs the command line in this process; what it prints, results and complaints together. */
+    /** Runs the command line in this process, and returns its standard output and error output together. */
     private String run(int exitCode, String... words) {
         return run(new StringWriter(), exitCode, words);
     }

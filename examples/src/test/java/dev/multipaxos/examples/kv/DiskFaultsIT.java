@@ -16,10 +16,10 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Real processes on a real disk that dies, or fails, at a chosen system call. */
+/** Kills real server processes, or fails their disk I/O, at a chosen system call. */
 class DiskFaultsIT {
     private static final int KILLS = Integer.getInteger("disk.kills", 4);
-    private static final int SYNC_MAX = 60; // the first few belong to the start, the rest to the load
+    private static final int SYNC_MAX = 60; // the first few fsyncs occur at startup, the others under load
     private static final int OUTSTANDING = 2;
     private static final int MORE = 100;
 
@@ -35,7 +35,7 @@ class DiskFaultsIT {
     }
 
     @Test
-    void killed_at_any_of_their_syncs_the_servers_lose_no_acknowledged_write_and_repeat_none() {
+    void servers_killed_at_a_random_fsync_lose_no_acknowledged_write_and_repeat_none() {
         SplittableRandom random = new SplittableRandom(KILLS);
         cluster.start();
         try (Load load = cluster.load(appends, ledger, OUTSTANDING)) {
@@ -45,7 +45,7 @@ class DiskFaultsIT {
                 ServerProcess server = cluster.server(victim);
                 server.kill();
                 server.startUnder(Strace.killingAtSync(1 + random.nextInt(SYNC_MAX)));
-                await("the last sync of server " + victim)
+                await("server " + victim + " is killed at an fsync")
                         .atMost(KvCluster.PATIENCE)
                         .until(() -> !server.isAlive());
                 assertThat(server.exitCode()).as("exit code after SIGKILL").isEqualTo(128 + 9);
@@ -60,7 +60,7 @@ class DiskFaultsIT {
 
     @ParameterizedTest
     @CsvSource({"'fsync,fdatasync',EIO", "'fsync,fdatasync',ENOSPC", "'write,writev,pwrite64,pwritev',EIO"})
-    void a_server_whose_disk_fails_once_stops_with_a_named_error_and_is_back_after_a_restart(String calls, String error)
+    void a_server_whose_disk_fails_once_stops_with_an_error_and_recovers_after_a_restart(String calls, String error)
             throws IOException {
         cluster.expectErrors("IO_FAILED");
         int leader = cluster.start();
@@ -69,7 +69,7 @@ class DiskFaultsIT {
             KvCluster.awaitMore(ledger, load, MORE);
             Path journal = Strace.journal(cluster.data(leader));
             Strace.failOnce(server, journal, calls, error, cluster.directory().resolve("strace-" + leader + ".log"));
-            await("the end of server " + leader).atMost(KvCluster.PATIENCE).until(() -> !server.isAlive());
+            await("server " + leader + " exits").atMost(KvCluster.PATIENCE).until(() -> !server.isAlive());
             assertThat(server.exitCode()).isEqualTo(Kv.FAILED);
             assertThat(server.output())
                     .contains("server " + leader + " has stopped: IO_FAILED")

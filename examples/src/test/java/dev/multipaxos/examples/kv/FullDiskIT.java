@@ -10,11 +10,10 @@ import java.io.IOException;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** A real file system that is filled, and freed again, under real servers. */
+/** Fills and frees the real file systems of running servers. */
 class FullDiskIT {
     private static final int FILE_SYSTEM_MIB = 128;
-    private static final long LEFT_BYTES =
-            6 << 20; // less than four segments of 4 MiB, where the server stops taking values
+    private static final long LEFT_BYTES = 6 << 20; // below four 4 MiB segments, so the server rejects writes
     private static final int OUTSTANDING = 2;
     private static final int MORE = 500;
     private static final String FULL = "the disk is nearly full";
@@ -27,13 +26,13 @@ class FullDiskIT {
     private final Ledger ledger = new Ledger(appends.size());
 
     @Test
-    void a_leader_whose_disk_is_full_lets_another_lead_and_is_back_when_there_is_room() throws IOException {
+    void a_leader_whose_disk_is_full_steps_down_and_catches_up_when_space_is_freed() throws IOException {
         try (SmallFileSystem disk = SmallFileSystem.mount(cluster.data(1), FILE_SYSTEM_MIB)) {
             cluster.start();
             try (Load load = cluster.load(appends, ledger, OUTSTANDING)) {
                 KvCluster.awaitMore(ledger, load, MORE);
                 disk.fill(LEFT_BYTES);
-                await("server 1 that knows of its disk")
+                await("server 1 logs that its disk is full")
                         .atMost(KvCluster.PATIENCE)
                         .until(() -> cluster.server(1).output().contains(FULL));
                 cluster.awaitLeaderOtherThan(1);
@@ -41,7 +40,7 @@ class FullDiskIT {
                 assertThat(cluster.server(1).isAlive()).as("server 1 runs").isTrue();
 
                 disk.free();
-                await("server 1 that knows of its room")
+                await("server 1 logs that its disk has free space")
                         .atMost(KvCluster.PATIENCE)
                         .until(() -> cluster.server(1).output().contains(AGAIN));
                 cluster.awaitCaughtUp(1);
@@ -53,7 +52,7 @@ class FullDiskIT {
     }
 
     @Test
-    void with_all_disks_full_nothing_is_acknowledged_and_with_room_again_all_goes_on() throws IOException {
+    void writes_resume_after_all_disks_were_full_and_are_freed() throws IOException {
         try (SmallFileSystem first = SmallFileSystem.mount(cluster.data(1), FILE_SYSTEM_MIB);
                 SmallFileSystem second = SmallFileSystem.mount(cluster.data(2), FILE_SYSTEM_MIB);
                 SmallFileSystem third = SmallFileSystem.mount(cluster.data(3), FILE_SYSTEM_MIB)) {
@@ -64,7 +63,7 @@ class FullDiskIT {
                 second.fill(LEFT_BYTES);
                 third.fill(LEFT_BYTES);
                 for (int id : cluster.addresses().keySet()) {
-                    await("server " + id + " that knows of its disk")
+                    await("server " + id + " logs that its disk is full")
                             .atMost(KvCluster.PATIENCE)
                             .until(() -> cluster.server(id).output().contains(FULL));
                 }

@@ -36,11 +36,11 @@ import org.junit.jupiter.api.extension.BeforeEachCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
 
 /**
- * Three servers in processes of their own, for one test: started, killed, frozen and cut off as it likes. When a test fails, what
- * the servers printed is shown, and their data is kept.
+ * Runs three servers in separate processes for one test, which can start, kill, freeze and partition them. If the test
+ * fails, the servers' output is printed and their data is kept.
  *
- * <p>With a network that can be cut, each server has a hosts file of its own, in which a name stands for the proxy between it
- * and the other server: all are founded with the same addresses, and yet each of the six ways is apart.
+ * <p>With a network that can be partitioned, each server has its own hosts file, which maps the name of each other
+ * server to a proxy. All servers bootstrap with the same addresses, but each of the six links can be cut separately.
  */
 final class KvCluster implements BeforeEachCallback, AfterEachCallback {
     static final Duration PATIENCE = Duration.ofSeconds(90);
@@ -67,15 +67,15 @@ final class KvCluster implements BeforeEachCallback, AfterEachCallback {
     }
 
     /**
-     * Servers that reach each other directly.
+     * Creates a cluster whose servers connect to each other directly.
      *
-     * @param options for all of them
+     * @param options command-line options for all servers
      */
     static KvCluster onThisMachine(String... options) {
         return new KvCluster(false, List.of(options));
     }
 
-    /** Servers that reach each other by ways that can be cut; clients reach each of them directly. */
+    /** Creates a cluster whose servers connect through links that can be cut. Clients connect directly. */
     static KvCluster withNetworkToCut() {
         return new KvCluster(true, List.of());
     }
@@ -133,7 +133,7 @@ final class KvCluster implements BeforeEachCallback, AfterEachCallback {
                 .collect(Collectors.joining(","));
     }
 
-    /** From server f to server t the way leads over 127.0.f.t, which is this machine too. */
+    /** The link from server f to server t is a proxy at the loopback address 127.0.f.t. */
     private void makeNetwork(Path mine, List<Integer> ports) throws IOException {
         for (int from = 1; from <= SERVERS; from++) {
             List<String> hosts = new ArrayList<>();
@@ -152,10 +152,13 @@ final class KvCluster implements BeforeEachCallback, AfterEachCallback {
         }
     }
 
-    /** Starts all that do not run, and waits until each knows a leader: one that does not may wait for a founder, and that be killed. */
+    /**
+     * Starts all stopped servers and waits until each one knows a leader. A server without a leader may still be
+     * waiting for an initial member, which the test might kill next.
+     */
     int start() {
         processes.values().forEach(ServerProcess::start);
-        await("a leader whom all know")
+        await("all servers know a leader")
                 .atMost(PATIENCE)
                 .until(
                         () -> survey().statuses(),
@@ -165,7 +168,7 @@ final class KvCluster implements BeforeEachCallback, AfterEachCallback {
         return awaitLeader();
     }
 
-    /** Starts servers on empty directories, which learn what the others hold; to make them members is the test's. */
+    /** Starts servers on empty directories and waits until they have caught up. The test must add them as members. */
     void join(int... ids) {
         String seeds = String.join(",", addresses.values());
         List<Integer> ports = FreePorts.find(ids.length);
@@ -182,7 +185,7 @@ final class KvCluster implements BeforeEachCallback, AfterEachCallback {
         }
     }
 
-    /** Kills a server that is not started again. */
+    /** Kills a server permanently. */
     void lose(int id) {
         server(id).kill();
         addresses.remove(id);
@@ -194,12 +197,12 @@ final class KvCluster implements BeforeEachCallback, AfterEachCallback {
         survey = new Survey(addresses, id -> server(id).isAlive());
     }
 
-    /** What a server complains about with these words is what the test is about. */
+    /** Prevents logged errors that contain this text from failing the test. */
     void expectErrors(String words) {
         expected.add(words);
     }
 
-    /** Where a server keeps its journal. */
+    /** {@return the data directory of a server} */
     Path data(int id) {
         return directory().resolve("server-" + id);
     }
@@ -220,7 +223,7 @@ final class KvCluster implements BeforeEachCallback, AfterEachCallback {
         return Objects.requireNonNull(directory, "the test has not begun");
     }
 
-    /** All servers but one, ascending. */
+    /** {@return the ids of all other servers, in ascending order} */
     List<Integer> others(int id) {
         return addresses.keySet().stream().filter(other -> other != id).toList();
     }
@@ -237,15 +240,15 @@ final class KvCluster implements BeforeEachCallback, AfterEachCallback {
     }
 
     int awaitLeaderOtherThan(int old) {
-        return await("another leader than " + old)
+        return await("a leader other than " + old)
                 .atMost(PATIENCE)
                 .until(() -> survey().leader(), leader -> leader.isPresent() && leader.getAsInt() != old)
                 .getAsInt();
     }
 
-    /** Waits until a server has executed everything that any other had executed when this was called. */
+    /** Waits until a server has reached the highest revision that any server had at the time of the call. */
     void awaitCaughtUp(int id) {
-        long revision = await("a server that says how far it is")
+        long revision = await("any server reports its revision")
                 .atMost(PATIENCE)
                 .until(
                         () -> survey().statuses().stream()
@@ -261,7 +264,7 @@ final class KvCluster implements BeforeEachCallback, AfterEachCallback {
                                 status.filter(now -> now.revision() >= revision).isPresent());
     }
 
-    /** No frame passes between a server and the others, in either direction, until {@link #heal}. */
+    /** Blocks all traffic between a server and the others, in both directions, until {@link #heal}. */
     void isolate(int id) {
         proxies.forEach((way, proxy) -> {
             if (way.startsWith(id + " to ") || way.endsWith(" to " + id)) {
@@ -274,7 +277,7 @@ final class KvCluster implements BeforeEachCallback, AfterEachCallback {
         proxies.values().forEach(TcpProxy::heal);
     }
 
-    /** A client of some of the servers. */
+    /** Creates a client of the given servers. */
     PaxosClient<KvCommand, KvAnswer> client(Duration deadline, Integer... servers) {
         return PaxosClient.builder(KvCodec.commands(), KvCodec.answers())
                 .servers(Stream.of(servers).map(this::address).toArray(String[]::new))
@@ -282,28 +285,28 @@ final class KvCluster implements BeforeEachCallback, AfterEachCallback {
                 .start();
     }
 
-    /** Clients that write, until they are closed. */
+    /** Starts clients that write until they are closed. */
     Load load(Workload workload, Ledger ledger, int outstanding) {
         return new Load(
                 List.copyOf(addresses.values()), workload, ledger, new Meter(), CLIENTS, outstanding, WRITE_DEADLINE);
     }
 
-    /** Waits until so many more writes are acknowledged. */
+    /** Waits until the given number of additional writes have been acknowledged. */
     static void awaitMore(Ledger ledger, Load load, int more) {
         int goal = ledger.acknowledged() + more;
         await(more + " more acknowledged writes").atMost(PATIENCE).until(() -> {
-            assertThat(load.isDone()).as("the load has come to its end").isFalse();
+            assertThat(load.isDone()).as("the load has ended").isFalse();
             return ledger.acknowledged() >= goal;
         });
     }
 
-    /** Ends a load, and waits for all answers. */
+    /** Stops a load and waits for all responses. */
     static void finish(Load load) {
         load.stop();
         await("the end of the load").atMost(PATIENCE).until(load::isDone);
     }
 
-    /** Checks that all three servers hold the same: all that was acknowledged, and nothing twice. */
+    /** Checks that all three servers have the same content, with every acknowledged write and no duplicate. */
     void verify(Workload workload, Ledger ledger) {
         List<KvAnswer.ServerStatus> statuses = await("the same revision on all three")
                 .atMost(PATIENCE)
@@ -353,7 +356,7 @@ final class KvCluster implements BeforeEachCallback, AfterEachCallback {
                         .skip(Math.max(0, lines.size() - OUTPUT_LINES_SHOWN))
                         .forEach(System.err::println);
             });
-            System.err.println("---- everything is kept in " + directory);
+            System.err.println("---- data and logs are kept in " + directory);
         } else if (directory != null) {
             DataDirectory.delete(directory);
         }

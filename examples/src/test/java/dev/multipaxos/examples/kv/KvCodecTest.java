@@ -45,20 +45,20 @@ class KvCodecTest {
 
     @ParameterizedTest
     @MethodSource("commands")
-    void a_command_comes_back_equal(KvCommand command) {
+    void a_command_survives_a_round_trip(KvCommand command) {
         assertThat(KvCodec.commands().decode(KvCodec.commands().encode(command)))
                 .isEqualTo(command);
     }
 
     @ParameterizedTest
     @MethodSource("answers")
-    void an_answer_comes_back_equal(KvAnswer answer) {
+    void a_response_survives_a_round_trip(KvAnswer answer) {
         assertThat(KvCodec.answers().decode(KvCodec.answers().encode(answer))).isEqualTo(answer);
     }
 
     @ParameterizedTest
     @MethodSource("commands")
-    void a_command_that_is_cut_off_or_too_long_is_unreadable(KvCommand command) {
+    void a_command_that_is_truncated_or_too_long_is_unreadable(KvCommand command) {
         byte[] bytes = KvCodec.commands().encode(command).toArray();
         for (int length = 0; length < bytes.length; length++) {
             assertThat(KvCodec.commands().decode(Bytes.wrap(bytes, 0, length)))
@@ -71,7 +71,7 @@ class KvCodecTest {
 
     @ParameterizedTest
     @MethodSource("answers")
-    void an_answer_that_is_cut_off_is_named(KvAnswer answer) {
+    void a_truncated_response_is_rejected(KvAnswer answer) {
         byte[] bytes = KvCodec.answers().encode(answer).toArray();
         for (int length = 0; length < bytes.length; length++) {
             Bytes cut = Bytes.wrap(bytes, 0, length);
@@ -83,7 +83,7 @@ class KvCodecTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"0201", "0163", "0100", "01020180", "0101ff7f", "010102c328", "0101ffffffffffffffffffffff"})
-    void other_bytes_are_unreadable_and_the_reason_is_told(String hex) {
+    void malformed_bytes_are_unreadable_with_a_reason(String hex) {
         KvCommand command = KvCodec.commands().decode(Bytes.wrap(HexFormat.of().parseHex(hex)));
         assertThat(command)
                 .isInstanceOfSatisfying(
@@ -91,9 +91,9 @@ class KvCodecTest {
                         unreadable -> assertThat(unreadable.reason()).isNotBlank());
     }
 
-    /** The journal keeps commands for ever: these bytes must mean the same in every later version. */
+    /** Commands are stored in the journal, so every later version must decode these bytes in the same way. */
     @Test
-    void the_format_is_as_it_was() {
+    void the_encoding_of_commands_is_stable() {
         assertThat(hex(new KvCommand.Put("k", "v"))).isEqualTo("0101016b0176");
         assertThat(hex(new KvCommand.Delete("k"))).isEqualTo("0102016b");
         assertThat(hex(new KvCommand.Append("k", "v"))).isEqualTo("0103016b0176");

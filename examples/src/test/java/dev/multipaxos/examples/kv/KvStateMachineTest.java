@@ -76,7 +76,7 @@ class KvStateMachineTest {
     }
 
     @Test
-    void compare_and_set_changes_only_what_is_as_expected() {
+    void compare_and_set_writes_only_if_the_expectation_holds() {
         assertThat(apply(new CompareAndSet("a", new Expected.Value("1"), "2"))).isEqualTo(new KvAnswer.Conflict("", 0));
         assertThat(apply(new CompareAndSet("a", new Expected.Absent(), "1"))).isEqualTo(new KvAnswer.Written(1));
         assertThat(apply(new CompareAndSet("a", new Expected.Absent(), "2"))).isEqualTo(new KvAnswer.Conflict("1", 1));
@@ -87,7 +87,7 @@ class KvStateMachineTest {
     }
 
     @Test
-    void a_watcher_is_told_only_what_it_has_not_seen() {
+    void a_watcher_receives_only_changes_that_it_has_not_seen() {
         assertThat(store.query(new GetUnlessSeen("a", 0))).isEqualTo(new KvAnswer.Unchanged());
         assertThat(store.query(new GetUnlessSeen("a", -1))).isEqualTo(new KvAnswer.NotFound());
         apply(new Put("a", "1"));
@@ -117,7 +117,7 @@ class KvStateMachineTest {
     }
 
     @Test
-    void a_page_of_large_values_ends_early_and_says_that_there_is_more() {
+    void a_page_of_large_values_ends_early_and_reports_that_more_follow() {
         String large = "x".repeat(KvStateMachine.VALUE_CHARS_MAX);
         for (int i = 0; i < 5; i++) {
             apply(new Put("k" + i, large));
@@ -128,7 +128,7 @@ class KvStateMachineTest {
     }
 
     @Test
-    void what_is_too_large_is_refused_with_the_limit_and_changes_nothing() {
+    void an_oversized_key_or_value_is_refused_with_the_limit_and_has_no_effect() {
         String large = "x".repeat(KvStateMachine.VALUE_CHARS_MAX);
         apply(new Put("a", large));
         long hash = status(store).contentHash();
@@ -145,7 +145,7 @@ class KvStateMachineTest {
     }
 
     @Test
-    void bytes_that_are_no_command_are_refused_and_do_not_throw() {
+    void malformed_commands_are_refused_without_an_exception() {
         SplittableRandom random = new SplittableRandom(7);
         Codec<KvCommand> codec = KvCodec.commands();
         for (int i = 0; i < 20_000; i++) {
@@ -175,7 +175,7 @@ class KvStateMachineTest {
 
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3, 4})
-    void random_commands_do_what_a_map_does_and_survive_a_snapshot(long seed) throws IOException {
+    void random_commands_behave_like_a_map_and_survive_a_snapshot(long seed) throws IOException {
         SplittableRandom random = new SplittableRandom(seed);
         TreeMap<String, String> model = new TreeMap<>();
         KvStateMachine machine = empty();
@@ -238,7 +238,7 @@ class KvStateMachineTest {
     }
 
     @Test
-    void a_snapshot_holds_what_was_there_when_it_was_captured() throws IOException {
+    void a_snapshot_contains_the_state_at_the_time_of_its_capture() throws IOException {
         apply(new Put("a", "1"));
         var snapshot = store.snapshot();
         apply(new Put("a", "2"));
@@ -250,7 +250,7 @@ class KvStateMachineTest {
     }
 
     @Test
-    void a_damaged_snapshot_is_refused_and_leaves_the_store_as_it_was() throws IOException {
+    void a_corrupt_snapshot_is_refused_and_leaves_the_store_unchanged() throws IOException {
         apply(new Put("key", "value"));
         apply(new Put("other", "value"));
         byte[] good = written(store);
@@ -277,7 +277,7 @@ class KvStateMachineTest {
     }
 
     @Test
-    void the_content_hash_tells_any_two_contents_apart_and_no_order_of_arrival() {
+    void the_content_hash_distinguishes_contents_and_ignores_deleted_keys() {
         List<Long> hashes = new ArrayList<>();
         hashes.add(hashOf(new Put("ab", "c")));
         hashes.add(hashOf(new Put("a", "bc")));

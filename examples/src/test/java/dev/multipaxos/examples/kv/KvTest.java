@@ -29,13 +29,13 @@ class KvTest {
     }
 
     @Test
-    void an_unknown_command_is_a_mistake_of_usage() {
+    void an_unknown_command_is_a_usage_error() {
         assertThat(run("fetch", "a")).isEqualTo(Kv.USAGE);
         assertThat(err.toString()).contains("fetch");
     }
 
     @Test
-    void compare_and_set_says_which_words_it_needs() {
+    void compare_and_set_reports_which_arguments_it_needs() {
         assertThat(run("cas", "key", "new")).isEqualTo(Kv.USAGE);
         assertThat(err.toString()).contains("KEY EXPECTED NEW");
         assertThat(run("cas", "key", "old", "new", "--if-absent")).isEqualTo(Kv.USAGE);
@@ -45,7 +45,7 @@ class KvTest {
     }
 
     @Test
-    void limits_of_options_are_told() {
+    void options_that_are_out_of_range_are_reported() {
         assertThat(run("list", "--limit", "0")).isEqualTo(Kv.USAGE);
         assertThat(run("watch", "a", "--interval", "1")).isEqualTo(Kv.USAGE);
         assertThat(run("get", "a", "--timeout", "0")).isEqualTo(Kv.USAGE);
@@ -58,7 +58,7 @@ class KvTest {
     }
 
     @Test
-    void a_server_founds_a_store_or_joins_one(@TempDir Path directory) {
+    void a_server_needs_either_members_or_join(@TempDir Path directory) {
         String data = directory.toString();
         assertThat(run("server", "--data", data)).isEqualTo(Kv.USAGE);
         assertThat(err.toString()).contains("--members is missing, or --join");
@@ -68,7 +68,7 @@ class KvTest {
     }
 
     @Test
-    void a_server_reports_everything_that_is_wrong_at_once(@TempDir Path directory) throws IOException {
+    void a_server_reports_all_invalid_options_together(@TempDir Path directory) throws IOException {
         Path file = Files.writeString(directory.resolve("file"), "no directory");
         int exit = run(
                 "server",

@@ -12,7 +12,7 @@ class LeaderKillIT {
     private static final int KILLS = 20;
     private static final int OUTSTANDING = 2;
 
-    /** More than all that is outstanding: some of them were proposed after the event that they are counted from. */
+    /** Exceeds the number of writes in flight, so some of these writes are proposed after the preceding event. */
     private static final int MORE = 100;
 
     @RegisterExtension
@@ -29,7 +29,7 @@ class LeaderKillIT {
                 int leader = cluster.awaitLeader();
                 cluster.server(leader).kill();
                 KvCluster.awaitMore(ledger, load, MORE);
-                cluster.server(leader).start(); // the next kill does not wait until it is back
+                cluster.server(leader).start(); // the next kill does not wait for this restart
             }
             KvCluster.finish(load);
         }

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** An operator replaces servers that are dead, one after the other, until none of the first is left. */
+/** Replaces dead servers one after another, until none of the initial members is left. */
 @Timeout(300)
 class MembersIT {
     private static final int WRITES_BETWEEN = 100;
@@ -33,12 +33,12 @@ class MembersIT {
     }
 
     @Test
-    void clients_of_the_first_servers_go_on_when_all_of_them_were_replaced() {
+    void clients_of_the_initial_servers_keep_working_after_all_of_them_are_replaced() {
         cluster.start();
         Workload workload = new Appends(2_000_000);
         Ledger ledger = new Ledger(workload.size());
         try (Load load = cluster.load(workload, ledger, 1)) {
-            cluster.join(4, 5, 6); // clients know them only by hearsay
+            cluster.join(4, 5, 6); // the clients are not configured with these servers
             for (int dead = 1; dead <= 3; dead++) {
                 KvCluster.awaitMore(ledger, load, WRITES_BETWEEN);
                 cluster.lose(dead);

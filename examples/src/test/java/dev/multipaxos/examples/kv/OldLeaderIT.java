@@ -16,7 +16,7 @@ import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** A leader that was replaced without noticing must not answer as if it still led. */
+/** Checks that a leader that was replaced without noticing does not serve stale reads. */
 @EnabledOnOs(value = OS.LINUX, disabledReason = "needs all of 127.0.0.0/8 on this machine, and signals")
 class OldLeaderIT {
     private static final Duration SHORT = Duration.ofSeconds(1);
@@ -26,7 +26,7 @@ class OldLeaderIT {
     private final KvCluster cluster = KvCluster.withNetworkToCut();
 
     @Test
-    void a_leader_that_is_cut_off_answers_no_linearizable_read_until_it_is_back() {
+    void a_partitioned_leader_serves_no_linearizable_read_until_the_partition_heals() {
         int old = cluster.start();
         put(old, "old");
         assertThat(answer(old)).isEqualTo("old");
@@ -39,7 +39,7 @@ class OldLeaderIT {
         }
         try (PaxosClient<KvCommand, KvAnswer> client = cluster.client(KvCluster.PATIENCE, old)) {
             assertThat(value(client.read(Consistency.LOCAL, new KvCommand.Get("key"))))
-                    .as("what it holds, and would say")
+                    .as("the stale value in its local state")
                     .isEqualTo("old");
         }
 
@@ -48,7 +48,7 @@ class OldLeaderIT {
     }
 
     @Test
-    void a_leader_that_slept_through_its_replacement_wakes_up_with_no_old_answer() {
+    void a_leader_that_was_paused_during_its_replacement_returns_no_stale_value() {
         int old = cluster.start();
         try (PaxosClient<KvCommand, KvAnswer> toOld = cluster.client(KvCluster.PATIENCE, old)) {
             put(old, "old");
@@ -82,12 +82,12 @@ class OldLeaderIT {
         }
     }
 
-    /** The value that a linearizable read at this server finds, which is asked until it answers. */
+    /** Retries a linearizable read at a server until it succeeds, and returns the value. */
     private String answer(int server) {
-        return await("an answer").atMost(KvCluster.PATIENCE).until(() -> read(server), Objects::nonNull);
+        return await("a successful read").atMost(KvCluster.PATIENCE).until(() -> read(server), Objects::nonNull);
     }
 
-    /** The value that a linearizable read at this server finds; null if it does not answer. */
+    /** {@return the result of a linearizable read at a server, or null if the server is unavailable} */
     private @Nullable String read(int server) {
         try (PaxosClient<KvCommand, KvAnswer> client = cluster.client(SHORT, server)) {
             return value(client.read(Consistency.LINEARIZABLE, new KvCommand.Get("key")));

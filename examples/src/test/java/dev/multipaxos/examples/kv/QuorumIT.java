@@ -22,14 +22,14 @@ class QuorumIT {
     private final KvCluster cluster = KvCluster.onThisMachine();
 
     @Test
-    void with_two_of_three_dead_nothing_is_answered_and_with_one_back_all_is() {
+    void requests_fail_with_two_of_three_servers_down_and_succeed_when_one_returns() {
         int leader = cluster.start();
         List<Integer> others = cluster.others(leader);
         try (PaxosClient<KvCommand, KvAnswer> client = cluster.client(KvCluster.PATIENCE, 1, 2, 3);
                 PaxosClient<KvCommand, KvAnswer> hasty = cluster.client(SHORT, leader)) {
             assertThat(client.propose(new KvCommand.Put("key", "before")).join())
                     .isInstanceOf(KvAnswer.Written.class);
-            await("an answer, once it is connected")
+            await("a response, once the client is connected")
                     .atMost(KvCluster.PATIENCE)
                     .ignoreExceptions()
                     .until(
@@ -63,7 +63,7 @@ class QuorumIT {
     }
 
     @Test
-    void with_all_three_killed_at_once_everything_acknowledged_is_there_again() {
+    void all_acknowledged_writes_survive_killing_all_three_servers() {
         Appends appends = new Appends(2_000_000);
         Ledger ledger = new Ledger(appends.size());
         cluster.start();
@@ -80,7 +80,7 @@ class QuorumIT {
     }
 
     @Test
-    void a_follower_that_missed_a_hundred_thousand_commands_catches_up_while_the_load_goes_on() {
+    void a_follower_that_missed_a_hundred_thousand_commands_catches_up_under_load() {
         Appends appends = new Appends(5_000_000);
         Ledger ledger = new Ledger(appends.size());
         int leader = cluster.start();

@@ -3,10 +3,10 @@ package dev.multipaxos.examples.kv;
 import dev.multipaxos.examples.kv.demo.Workload;
 
 /**
- * Puts of large values to few keys, over and over: what was written is many times what is left.
+ * Repeatedly overwrites a few keys with large values, so that the log is much larger than the state.
  *
- * @param size how many
- * @param valueBytes how large each value is
+ * @param size the number of writes
+ * @param valueBytes the size of each value
  */
 record Rewrites(int size, int valueBytes) implements Workload {
     static final int KEYS = 10;

@@ -11,7 +11,7 @@ import java.nio.file.StandardOpenOption;
 import java.util.List;
 import org.junit.jupiter.api.Assumptions;
 
-/** A file system in memory that is mounted on a directory for a test, which is skipped where that is not allowed. */
+/** A tmpfs that is mounted on a directory for one test. The test is skipped if mounting is not permitted. */
 final class SmallFileSystem implements AutoCloseable {
     private static final int STEP_BYTES = 1 << 20;
 
@@ -24,11 +24,11 @@ final class SmallFileSystem implements AutoCloseable {
     static SmallFileSystem mount(Path directory, int mib) throws IOException {
         Files.createDirectories(directory);
         String problem = run("mount", "-t", "tmpfs", "-o", "size=" + mib + "m", "tmpfs", directory.toString());
-        Assumptions.assumeTrue(problem.isEmpty(), "nothing can be mounted here: " + problem);
+        Assumptions.assumeTrue(problem.isEmpty(), "cannot mount a file system: " + problem);
         return new SmallFileSystem(directory);
     }
 
-    /** Takes room until so much is left. */
+    /** Uses up space until at most the given number of bytes is free. */
     void fill(long bytesLeft) throws IOException {
         try (FileChannel ballast = FileChannel.open(ballast(), StandardOpenOption.CREATE, StandardOpenOption.APPEND)) {
             while (Files.getFileStore(directory).getUsableSpace() > bytesLeft) {
@@ -37,7 +37,7 @@ final class SmallFileSystem implements AutoCloseable {
         }
     }
 
-    /** Gives it back. */
+    /** Releases the space that {@link #fill} used up. */
     void free() throws IOException {
         Files.delete(ballast());
     }
@@ -61,7 +61,7 @@ final class SmallFileSystem implements AutoCloseable {
         }
     }
 
-    /** It goes when nobody uses it any more. */
+    /** Unmounts lazily, so the file system disappears when its last user exits. */
     @Override
     public void close() {
         String problem = run("umount", "-l", directory.toString());

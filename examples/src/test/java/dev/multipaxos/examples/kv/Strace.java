@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Assumptions;
 
-/** Makes system calls of a server fail, or be its last, with strace (1). */
+/** Uses strace(1) to fail a system call of a server, or to kill the server at a system call. */
 final class Strace {
     private static final int HEADER_BYTES = 8_192;
 
@@ -41,11 +41,11 @@ final class Strace {
         }
     }
 
-    /** Before a command: its n-th sync, counted for each thread, is the end of it, by a signal that nobody can catch. */
+    /** {@return a command prefix that kills the process with SIGKILL at the n-th fsync of any one thread} */
     static List<String> killingAtSync(int n) {
         return List.of(
                 "strace",
-                "-D", // the tracer is the child: the process that was started is the server
+                "-D", // runs the tracer as a child, so the started process is the server
                 "-f",
                 "-qq",
                 "-o",
@@ -59,10 +59,11 @@ final class Strace {
     }
 
     /**
-     * Makes the next of some system calls on a file of a running server fail once; returns when it will.
+     * Makes the next matching system call on a file of a running server fail once. Returns after the error was
+     * injected.
      *
-     * @param calls the names, with commas between
-     * @param error what it fails with, such as {@code EIO}
+     * @param calls the names of the system calls, separated by commas
+     * @param error the error to inject, such as {@code EIO}
      */
     static void failOnce(ServerProcess server, Path file, String calls, String error, Path output) {
         List<String> command = new ArrayList<>(List.of("strace", "-f", "-o", output.toString()));
@@ -76,10 +77,10 @@ final class Strace {
                     .redirectOutput(output.resolveSibling(output.getFileName() + ".said")
                             .toFile())
                     .start();
-            tracer.onExit().orTimeout(KvCluster.PATIENCE.toSeconds(), TimeUnit.SECONDS); // with the server
+            tracer.onExit().orTimeout(KvCluster.PATIENCE.toSeconds(), TimeUnit.SECONDS); // exits with the server
             await("an injected " + error).atMost(KvCluster.PATIENCE).until(() -> {
                 assertThat(server.isAlive() && !tracer.isAlive())
-                        .as("strace gave up; see %s", output)
+                        .as("strace exited early; see %s", output)
                         .isFalse();
                 return Files.exists(output) && Files.readString(output).contains("(INJECTED)");
             });
@@ -88,7 +89,7 @@ final class Strace {
         }
     }
 
-    /** The segment that a running server writes: the one of those with records that was written last. */
+    /** {@return the active segment of a running server: the most recently modified segment that has records} */
     static Path journal(Path data) throws IOException {
         try (var files = Files.list(data)) {
             return files.filter(file -> file.getFileName().toString().startsWith("journal-"))

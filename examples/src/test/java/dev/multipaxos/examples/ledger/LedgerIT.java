@@ -13,7 +13,7 @@ import org.junit.jupiter.api.io.TempDir;
 class LedgerIT {
 
     @Test
-    void the_books_stay_right_while_ranges_split_and_a_host_and_a_client_are_killed(@TempDir Path directory) {
+    void balances_stay_correct_while_ranges_split_and_a_host_and_a_client_are_killed(@TempDir Path directory) {
         StringWriter said = new StringWriter();
         PrintWriter out = new PrintWriter(said, true);
         int code = Ledger.commandLine(out, out).execute("--seconds", "1", "--dir", directory.toString());

@@ -13,7 +13,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The ledger's checks can fail, and its arguments are checked. */
+/** Checks that the ledger's verification detects errors, and that its arguments are validated. */
 class LedgerTest {
 
     private static Tally tally(String... lines) {
@@ -30,7 +30,7 @@ class LedgerTest {
     }
 
     @Test
-    void a_transfer_that_is_lost_doubled_or_there_though_it_failed_is_found() {
+    void a_transfer_that_is_lost_duplicated_or_applied_despite_failing_is_detected() {
         Tally tally = tally("BEGUN a", "ACKNOWLEDGED a", "a: a line of the log", "BEGUN b", "FAILED b");
         assertThat(tally.differences(Map.of("a", 1L))).isEmpty();
         assertThat(tally.differences(Map.of())).singleElement().asString().contains("teller a has 0");
@@ -38,7 +38,7 @@ class LedgerTest {
     }
 
     @Test
-    void a_transfer_that_was_open_or_has_an_unknown_outcome_may_be_there_or_not() {
+    void a_pending_transfer_or_one_with_an_unknown_outcome_may_or_may_not_be_applied() {
         Tally tally = tally("BEGUN a", "UNKNOWN a", "BEGUN a");
         assertThat(tally.open()).isEqualTo(1);
         assertThat(tally.differences(Map.of())).isEmpty();
@@ -55,7 +55,7 @@ class LedgerTest {
     }
 
     @Test
-    void half_a_line_is_read_when_it_is_whole(@TempDir Path directory) throws IOException {
+    void a_partial_line_is_returned_only_once_it_is_complete(@TempDir Path directory) throws IOException {
         Path file = Files.writeString(directory.resolve("log"), "one\ntw");
         Tail tail = new Tail(file);
         assertThat(tail.newLines()).containsExactly("one");
@@ -65,7 +65,7 @@ class LedgerTest {
     }
 
     @Test
-    void wrong_arguments_are_named(@TempDir Path directory) throws IOException {
+    void invalid_arguments_are_reported(@TempDir Path directory) throws IOException {
         Path file = Files.createFile(directory.resolve("file"));
         assertThat(said(0, "--help")).contains("--seconds", "Exit codes");
         assertThat(said(2, "--seconds", "0")).startsWith("--seconds 0 must be at least 1");

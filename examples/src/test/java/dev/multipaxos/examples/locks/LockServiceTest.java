@@ -28,26 +28,28 @@ class LockServiceTest {
     }
 
     @Test
-    void a_line_is_served_in_order_and_the_numbers_of_a_lock_only_rise() {
+    void waiters_are_served_in_order_and_the_numbers_of_a_lock_only_increase() {
         long ann = ask(7, Kind.ENTER, "lock/a", 0).number();
         long bob = ask(8, Kind.ENTER, "lock/a", 0).number();
         long eve = ask(9, Kind.ENTER, "lock/a", 0).number();
         assertThat(List.of(ann, bob, eve)).isSorted().doesNotHaveDuplicates();
         assertThat(served("lock/a")).isEqualTo(ann);
 
-        assertThat(ask(9, Kind.REMOVE, "lock/a", ann)).as("not hers").isEqualTo(Reply.NONE);
+        assertThat(ask(9, Kind.REMOVE, "lock/a", ann))
+                .as("a session cannot remove the entry of another session")
+                .isEqualTo(Reply.NONE);
         service.sessionEnded(new At(2, Instant.EPOCH, 0), 8);
         assertThat(ask(7, Kind.REMOVE, "lock/a", ann).number()).isEqualTo(ann);
         assertThat(served("lock/a")).isEqualTo(eve);
 
         assertThat(ask(9, Kind.REMOVE, "lock/a", eve).number()).isEqualTo(eve);
         long next = served("lock/a");
-        assertThat(next).as("whoever comes next").isGreaterThan(eve);
+        assertThat(next).as("the number of the next waiter").isGreaterThan(eve);
         assertThat(ask(7, Kind.ENTER, "lock/a", 0).number()).isEqualTo(next);
     }
 
     @Test
-    void an_item_in_hand_of_a_client_that_has_gone_is_the_first_again() {
+    void an_item_taken_by_a_session_that_ends_returns_to_the_head_of_the_queue() {
         service.apply(new At(1, Instant.EPOCH, 7), new Request(Kind.PUT, "queue/q", 0, "one"));
         service.apply(new At(1, Instant.EPOCH, 7), new Request(Kind.PUT, "queue/q", 0, "two"));
         Reply one = ask(8, Kind.TAKE, "queue/q", 0);
@@ -60,7 +62,7 @@ class LockServiceTest {
     }
 
     @Test
-    void without_a_session_nothing_is_given_that_nobody_could_take_back() {
+    void a_client_without_a_session_gets_no_lock_and_no_item() {
         assertThat(ask(0, Kind.ENTER, "lock/a", 0)).isEqualTo(Reply.NOT_YET);
         assertThat(ask(0, Kind.TAKE, "queue/q", 0)).isEqualTo(Reply.NOT_YET);
     }
@@ -102,7 +104,7 @@ class LockServiceTest {
     }
 
     @ClusterTest(seeds = 20)
-    void lines_and_queues_are_the_same_everywhere(ClusterSimulation cluster) {
+    void locks_and_queues_are_identical_on_all_replicas(ClusterSimulation cluster) {
         cluster.run(new Clients());
     }
 }

@@ -11,7 +11,7 @@ import dev.multipaxos.transport.netty.NettyTransport;
 import java.nio.file.Path;
 import java.util.List;
 
-/** A host with two groups. A client's first lane is in a group with a store of its own, the others are in memory. */
+/** A host with two groups. A client's first lane is in a group with its own store; the others are in memory. */
 final class HostService implements Service {
 
     private static final String MEMORY = "memory";
@@ -31,7 +31,7 @@ final class HostService implements Service {
                 .storage(Service.storage(directory.resolve("log")))
                 .transport(NettyTransport.tcp())
                 .timing(TIMING)
-                .retention(RETENTION.withSnapshotEveryBytes(32 << 10)) // Only a sweep trims a host's journal.
+                .retention(RETENTION.withSnapshotEveryBytes(32 << 10)) // Only compaction trims a host's journal.
                 .types(memoryType, storedType)
                 .start();
         PaxosGroup<Lanes, String, String> memory = host.group(memoryType, MEMORY);

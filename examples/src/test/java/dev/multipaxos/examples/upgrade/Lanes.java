@@ -9,14 +9,15 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Sees what is lost or executed twice. A command is the name of a lane, a number, which grows by one, and a semicolon, which ends it in
- * the journal too; in a lane the next command is proposed when the one before was answered.
+ * A state machine that detects lost and duplicated commands. A lane is a sequence of commands, each of which is
+ * proposed after the response to the previous one. A command consists of the lane's name, a number that grows by one,
+ * and a semicolon, which lets tests find the end of the command in the journal.
  */
 final class Lanes implements StateMachine<String, String> {
 
     static final int HALTED = 3;
 
-    /** {@link #text} begins with this while no command was lost or executed twice. */
+    /** {@link #text} begins with this prefix as long as no command was lost or executed twice. */
     static final String CORRECT = "nothing is wrong; ";
 
     private final Map<String, Long> lanes = new TreeMap<>();
@@ -28,7 +29,7 @@ final class Lanes implements StateMachine<String, String> {
         return lane + " " + number + ";" + " ".repeat(2_000);
     }
 
-    /** The next command ends the process while it is executed: it is in the log, and nobody gets an answer. */
+    /** Halts the process while it executes the next command, so that the command is in the log but gets no response. */
     void haltAtNext() {
         halts = true;
     }
@@ -48,13 +49,13 @@ final class Lanes implements StateMachine<String, String> {
         return Long.toString(number);
     }
 
-    /** The last number of a lane. */
+    /** {@return the last number of a lane} */
     @Override
     public String query(String lane) {
         return Long.toString(lanes.getOrDefault(lane, 0L));
     }
 
-    /** What is wrong, then each lane with its last number. */
+    /** {@return the first detected error, followed by each lane with its last number} */
     String text() {
         return wrong + " is wrong; " + lanes;
     }

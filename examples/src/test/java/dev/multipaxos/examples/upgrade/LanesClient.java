@@ -16,12 +16,13 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A client in a process of its own, which proposes and reads in several lanes, each with one call at a time, until its input ends. It
- * answers each line of that with the last acknowledged number of each lane, or with what went wrong. Written as {@link LanesMember} is.
+ * A client process that proposes and reads in several lanes, with one request in flight per lane, until its input ends.
+ * For each input line it prints the last acknowledged number or the error of each lane. Like {@link LanesMember}, it
+ * uses only the API of the earliest supported version.
  */
 final class LanesClient {
 
-    /** Leaves the processors of the machine to the members that start. */
+    /** Delays each request, to leave CPU time for members that are starting. */
     private static final Executor PACE = CompletableFuture.delayedExecutor(5, TimeUnit.MILLISECONDS);
 
     private final PaxosClient<String, String> client;
@@ -35,7 +36,7 @@ final class LanesClient {
         this.lane = lane;
     }
 
-    /** Runs one: its name, how many lanes, then the servers. */
+    /** Runs a client. The arguments are its name, the number of lanes, and the servers. */
     public static void main(String[] arguments) throws IOException {
         try (BufferedReader in = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
                 PaxosClient<String, String> client = PaxosClient.builder(Codec.utf8(), Codec.utf8())
@@ -74,7 +75,8 @@ final class LanesClient {
                     if (thrown != null) {
                         end.completeExceptionally(thrown);
                     } else if (!answer.equals(Long.toString(number))) {
-                        end.completeExceptionally(new IllegalStateException(answer + " is no answer to " + number));
+                        end.completeExceptionally(
+                                new IllegalStateException("expected " + number + ", but the result was " + answer));
                     } else {
                         PACE.execute(this::next);
                     }

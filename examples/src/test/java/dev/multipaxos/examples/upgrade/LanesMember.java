@@ -15,15 +15,15 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 
 /**
- * A member in a process of its own, which answers each line of its input with one, and ends with it. Written for the earliest version
- * of the library that it runs with.
+ * A member process that prints one line for each line of its input, and exits when its input ends. It uses only the API
+ * of the earliest library version that it runs with.
  */
 final class LanesMember {
 
     private LanesMember() {}
 
-    /** Runs one: its id, all members, its directory. */
-    @SuppressWarnings("deprecation") // what is deprecated today still works
+    /** Runs a member. The arguments are its id, all members, and its directory. */
+    @SuppressWarnings("deprecation") // checks that deprecated API still works
     public static void main(String[] arguments) throws IOException {
         Lanes lanes = new Lanes();
         try (BufferedReader in = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));

@@ -16,7 +16,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** Members and clients in processes of their own, each with its own version of the library. */
+/** Runs members and clients in separate processes, each with its own version of the library. */
 final class MixedCluster {
 
     static final Duration PATIENCE = Duration.ofSeconds(90);
@@ -35,12 +35,15 @@ final class MixedCluster {
         this.place = place;
     }
 
-    /** Sets the founders of a cluster of {@link LanesMember}s. */
+    /** Sets the initial members of a cluster of {@link LanesMember}s. */
     void configure(String founders) {
         this.founders = founders;
     }
 
-    /** Sets the founders of a cluster of {@link ServiceMember}s, as {@link ServiceKind#parseFounders} reads them. */
+    /**
+     * Sets the initial members of a cluster of {@link ServiceMember}s, in the format of {@link
+     * ServiceKind#parseFounders}.
+     */
     void configureServices(String founders) {
         this.founders = founders;
         runsServices = true;
@@ -84,7 +87,7 @@ final class MixedCluster {
         clients.add(new Program(version, place.resolve(name + ".log"), program, arguments.toArray(String[]::new)));
     }
 
-    /** Stops a member and starts it with a version, while the clients go on. */
+    /** Restarts a member with the given version while the clients keep running. */
     void replace(int id, Version version) {
         member(id).close();
         awaitMore();
@@ -93,7 +96,7 @@ final class MixedCluster {
         awaitMore();
     }
 
-    /** Stops the clients, and checks that each member has executed exactly what was acknowledged. */
+    /** Stops the clients, and checks that each member has executed exactly the acknowledged commands. */
     void stopClientsAndVerify() {
         clients.forEach(client -> client.ask("stop"));
         Map<String, Long> acknowledged = acknowledged();
@@ -134,7 +137,7 @@ final class MixedCluster {
         return lanes;
     }
 
-    /** What every client has got answers for. */
+    /** {@return the last acknowledged number of each lane of each client} */
     Map<String, Long> acknowledged() {
         Map<String, Long> all = new TreeMap<>();
         for (Program client : clients) {
@@ -149,16 +152,16 @@ final class MixedCluster {
         return goal.entrySet().stream().anyMatch(lane -> lanes.getOrDefault(lane.getKey(), 0L) < lane.getValue());
     }
 
-    /** Waits until every lane of every client has got on. */
+    /** Waits until every lane of every client has made progress. */
     void awaitMore() {
         Map<String, Long> goal = acknowledged();
         goal.replaceAll((lane, number) -> number + (runsServices ? MORE_OF_A_SERVICE : MORE));
-        await("answers up to " + goal).atMost(PATIENCE).until(() -> !isBehind(acknowledged(), goal));
+        await("acknowledgements up to " + goal).atMost(PATIENCE).until(() -> !isBehind(acknowledged(), goal));
     }
 
-    /** Waits until a member has executed all that is acknowledged by now. */
+    /** Waits until a member has executed all commands that have been acknowledged so far. */
     void awaitCaughtUp(int id) {
-        member(id).ask("leader"); // The start of its process does not count against the patience.
+        member(id).ask("leader"); // Waits for the process to start, so that startup is not part of the timeout.
         Map<String, Long> goal = acknowledged();
         await("member " + id + " at " + goal).atMost(PATIENCE).until(() -> {
             String state = member(id).ask("state");

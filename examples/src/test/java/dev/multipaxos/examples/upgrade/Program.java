@@ -9,7 +9,10 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
-/** One of the programs in a process of its own, with a version of the library. It answers a line with a line, and ends with its input. */
+/**
+ * A test program that runs in a separate process with one version of the library. It prints one line for each line of
+ * its input, and exits when its input ends.
+ */
 final class Program implements AutoCloseable {
 
     private static final int LOG_CHARS_SHOWN = 3_000;
@@ -67,11 +70,11 @@ final class Program implements AutoCloseable {
         } catch (IOException e) {
             text = e.toString();
         }
-        return name + " has ended and does not answer '" + question + "'; the end of its log:\n"
+        return name + " exited without responding to '" + question + "'; the end of its log:\n"
                 + text.substring(Math.max(0, text.length() - LOG_CHARS_SHOWN));
     }
 
-    /** Waits for its end, and says what it exited with. */
+    /** Waits for the process to exit, and returns its exit code. */
     int awaitEnd() {
         try {
             return process.waitFor();
@@ -86,13 +89,13 @@ final class Program implements AutoCloseable {
         awaitEnd();
     }
 
-    /** Lets it end by itself. */
+    /** Closes the input of the process and waits for it to exit. */
     @Override
     public void close() {
         try {
             process.getOutputStream().close();
         } catch (IOException e) {
-            // it has ended
+            // The process has already exited.
         }
         awaitEnd();
     }

@@ -29,9 +29,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Checks that the public API of each earlier version is source and binary compatible with today's. The jars of those
- * versions are in {@code paxos-testkit/src/test/earlier}. Exhaustive switches and record patterns over types that grow
- * are not promised. The test is in this module because Maven builds it after all published modules.
+ * Checks that the current public API is source and binary compatible with that of each earlier version. The jars of
+ * those versions are in {@code paxos-testkit/src/test/earlier}. The guarantee excludes exhaustive switches and record
+ * patterns over types that grow. The test is in this module because Maven builds it after all published modules.
  */
 class PublicApiTest {
 
@@ -47,7 +47,7 @@ class PublicApiTest {
 
     @ParameterizedTest
     @MethodSource("versions")
-    void what_was_public_is_still_there(Path version) throws IOException {
+    void the_public_api_of_an_earlier_version_is_still_available(Path version) throws IOException {
         Set<String> exported = new HashSet<>();
         List<JApiCmpArchive> then = new ArrayList<>();
         List<JApiCmpArchive> now = new ArrayList<>();
@@ -60,22 +60,22 @@ class PublicApiTest {
 
         JarArchiveComparatorOptions options = new JarArchiveComparatorOptions();
         options.getFilters().getIncludes().add((ClassFilter) type -> exported.contains(type.getPackageName()));
-        options.getIgnoreMissingClasses().setIgnoreAllMissingClasses(true); // of other libraries
+        options.getIgnoreMissingClasses().setIgnoreAllMissingClasses(true); // classes of other libraries
         options.setNoAnnotations(true);
         List<JApiClass> compared = new JarArchiveComparator(options).compare(then, now);
 
         assertThat(compared).hasSizeGreaterThan(100);
         assertThat(breaks(compared, JApiCompatibilityChange::isBinaryCompatible))
-                .as("what compiled programs miss that were written for %s", version.getFileName())
+                .as("binary incompatibilities with %s", version.getFileName())
                 .isEmpty();
         assertThat(breaks(compared, JApiCompatibilityChange::isSourceCompatible))
-                .as("what does not compile any more that was written for %s", version.getFileName())
+                .as("source incompatibilities with %s", version.getFileName())
                 .isEmpty();
     }
 
     @ParameterizedTest
     @MethodSource("versions")
-    void what_was_exported_is_still_exported(Path version) throws IOException {
+    void the_packages_that_an_earlier_version_exported_are_still_exported(Path version) throws IOException {
         for (Path jar : jars(version)) {
             String module = jar.getFileName().toString().replace(".jar", "");
             String now = Files.readString(ROOT.resolve(module).resolve("src/main/java/module-info.java"));
@@ -96,7 +96,7 @@ class PublicApiTest {
         return ModuleFinder.of(jar).findAll().iterator().next().descriptor();
     }
 
-    /** The packages that everybody may use. */
+    /** {@return the packages that a jar exports without qualification} */
     private static List<String> exports(Path jar) {
         return descriptor(jar).exports().stream()
                 .filter(exports -> !exports.isQualified())
@@ -104,10 +104,10 @@ class PublicApiTest {
                 .toList();
     }
 
-    /** A module as this build has compiled it, as a jar. */
+    /** {@return a jar of the classes that this build has compiled for a module} */
     private static byte[] compiled(String module) throws IOException {
         Path classes = ROOT.resolve(module).resolve("target").resolve("classes");
-        assertThat(classes).as("build from the root").isDirectory();
+        assertThat(classes).as("run the build from the root directory").isDirectory();
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         try (Stream<Path> files = Files.walk(classes);
                 ZipOutputStream jar = new ZipOutputStream(bytes)) {
@@ -126,7 +126,7 @@ class PublicApiTest {
             String name = type.getFullyQualifiedName();
             note(breaks, name, compatible, type);
             Optional<String> superclass = type.getSuperclass().getOldSuperclassName();
-            if (!superclass.equals(RECORD)) { // a record may become a class, which grows more easily
+            if (!superclass.equals(RECORD)) { // a record may become a class, which is easier to extend
                 note(breaks, name + ", its superclass", compatible, type.getSuperclass());
             }
             type.getInterfaces()

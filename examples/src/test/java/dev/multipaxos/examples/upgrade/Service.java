@@ -12,7 +12,7 @@ import java.util.Map;
 import java.util.stream.Collectors;
 
 /**
- * One way to keep {@link Lanes lanes} with the library, as a server and its client. Services are compiled for each
+ * A server and a client that store {@link Lanes lanes} with one feature of the library. Services are compiled for each
  * earlier version that has hosts, SQL and ranges, so they may use only the API of the first such version.
  */
 interface Service {
@@ -20,10 +20,10 @@ interface Service {
     Duration DEADLINE = Duration.ofSeconds(90);
     Timing TIMING = Timing.defaults().withCallDeadline(DEADLINE);
 
-    /** A snapshot lets the journal before it go at once. */
+    /** Trims the journal immediately after a snapshot. */
     Retention RETENTION = Retention.defaults().withKeepBytes(0).withUnprovedBytes(0);
 
-    /** Starts a founding member. */
+    /** Starts an initial member. */
     Server start(int id, Membership founders, Path directory);
 
     Client connect(String[] servers);

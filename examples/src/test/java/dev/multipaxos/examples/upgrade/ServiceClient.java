@@ -10,10 +10,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
-/** Runs clients of {@link Service}s, with a thread for each lane. It answers as {@link LanesClient} does. */
+/** Runs clients of {@link Service}s, with a thread for each lane. Its output is that of {@link LanesClient}. */
 final class ServiceClient {
 
-    /** The pause between two writes leaves the processors to the members that start. */
+    /** The pause between two writes, which leaves CPU time for members that are starting. */
     private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(120);
 
     private final Service.Client client;

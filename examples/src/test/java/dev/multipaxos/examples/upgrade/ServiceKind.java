@@ -10,7 +10,9 @@ enum ServiceKind {
     SQL,
     RANGES;
 
-    /** {@return the founders of each service, from an argument such as {@code STORE/1=a:1,2=b:1;SQL/1=a:2,2=b:2}} */
+    /**
+     * {@return the initial members of each service, from an argument such as {@code STORE/1=a:1,2=b:1;SQL/1=a:2,2=b:2}}
+     */
     static Map<ServiceKind, String> parseFounders(String argument) {
         Map<ServiceKind, String> founders = new EnumMap<>(ServiceKind.class);
         for (String service : argument.split(";", -1)) {

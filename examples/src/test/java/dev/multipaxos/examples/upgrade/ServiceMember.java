@@ -12,8 +12,8 @@ import java.util.List;
 import java.util.function.ToIntFunction;
 
 /**
- * Runs one server of each of several {@link Service}s, because starting a process is most of a test's cost. It answers
- * each line of its input with one line, and ends with its input.
+ * Runs servers of several {@link Service}s in one process, because starting a process is most of a test's cost. It
+ * prints one line for each line of its input, and exits when its input ends.
  */
 final class ServiceMember {
 

@@ -38,8 +38,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * What earlier versions have stored opens with today's, and members of both form one cluster. Programs that were compiled for the
- * earlier version run in processes of their own, with its jars or with today's.
+ * Checks that the current version opens data of earlier versions, and that members of both form one cluster. Programs
+ * that were compiled for the earlier version run in separate processes, with its jars or with the current ones.
  */
 @Timeout(value = 300, threadMode = Timeout.ThreadMode.SEPARATE_THREAD) // a program that hangs cannot be interrupted
 class UpgradeIT {
@@ -56,7 +56,7 @@ class UpgradeIT {
         return Version.earlier();
     }
 
-    /** {@return the versions with membership changes, stores of state machines, hosts, SQL and ranges} */
+    /** {@return the versions with membership changes, durable state machines, hosts, SQL and ranges} */
     static List<String> versionsWithServices() throws IOException {
         return versions().stream().filter(Version::hasServices).toList();
     }
@@ -69,7 +69,7 @@ class UpgradeIT {
         return Version.earlier(version, programs.resolve(version));
     }
 
-    /** {@return today's library, with the programs that were compiled for an earlier version} */
+    /** {@return the current library, with the programs that were compiled for an earlier version} */
     private static Version today(String version) {
         return Version.today(programs.resolve(version));
     }
@@ -92,12 +92,13 @@ class UpgradeIT {
     }
 
     /**
-     * Most founders are written in words that today's members take for the same as others. One member is upgraded with a damaged
-     * journal, and gets back what it has lost; on the way snapshots go from either version to the other.
+     * Two initial members have addresses in spellings that the current version normalizes. One member is upgraded with
+     * a corrupt journal and recovers the lost data from its peers. Snapshots are sent in both directions between the
+     * versions.
      */
     @ParameterizedTest
     @MethodSource("versions")
-    void members_are_upgraded_one_by_one_under_load_and_go_back(String version) throws IOException {
+    void members_are_upgraded_and_downgraded_one_by_one_under_load(String version) throws IOException {
         List<Integer> ports = FreePorts.find(3);
         cluster.configure("1=127.0.0.1:%d,2=localhost:%d,3=LocalHost:%d".formatted(ports.toArray()));
         for (int id = 1; id <= 3; id++) {
@@ -123,10 +124,10 @@ class UpgradeIT {
         cluster.stopClientsAndVerify();
     }
 
-    /** An earlier version cannot read what the log says of the members. */
+    /** Such a version cannot read membership changes in the log. */
     @ParameterizedTest
     @MethodSource("versionsWithFixedMembers")
-    void an_earlier_member_takes_part_until_the_members_change(String version) throws IOException {
+    void a_member_of_an_earlier_version_participates_until_the_membership_changes(String version) throws IOException {
         List<Integer> ports = FreePorts.find(4);
         cluster.configure("1=127.0.0.1:%d,2=127.0.0.1:%d,3=127.0.0.1:%d".formatted(ports.toArray()));
         cluster.start(1, today(version));
@@ -134,7 +135,7 @@ class UpgradeIT {
         cluster.start(3, earlier(version));
         cluster.startClient("now", 4, today(version));
         cluster.awaitMore();
-        cluster.member(3).kill(); // it may have led, and whoever joins does not hear it
+        cluster.member(3).kill(); // it may be the leader, which a joining node could not follow
         cluster.awaitMore();
         cluster.start(3, earlier(version));
         cluster.awaitCaughtUp(3);
@@ -161,10 +162,10 @@ class UpgradeIT {
         }
     }
 
-    /** The client goes on, too: its session is part of what is stored. */
+    /** The client keeps running, because its session is part of the stored data. */
     @ParameterizedTest
     @MethodSource("versions")
-    void a_command_that_was_executed_and_not_answered_is_not_executed_again(String version) throws IOException {
+    void a_command_that_was_executed_without_a_response_is_not_executed_again(String version) throws IOException {
         executeOneWithoutAnswer(version);
         cluster.start(1, today(version));
         cluster.awaitCaughtUp(1);
@@ -174,7 +175,7 @@ class UpgradeIT {
 
     @ParameterizedTest
     @MethodSource("versions")
-    void a_journal_with_a_torn_tail_opens_with_all_that_was_acknowledged(String version) throws IOException {
+    void a_journal_with_a_torn_tail_opens_with_all_acknowledged_commands(String version) throws IOException {
         executeOneWithoutAnswer(version);
         long open = cluster.acknowledged().values().iterator().next() + 1;
         Place torn = find(1, "then1 (" + open + ");").lastEntry().getValue();
@@ -189,7 +190,7 @@ class UpgradeIT {
         assertThat(cluster.log(1)).contains("a write that was not finished");
     }
 
-    /** A cluster of one, with a snapshot in the middle, that ends while it executes its last command. */
+    /** Runs a single-member cluster that takes a snapshot, continues, and halts while it executes its last command. */
     private void executeOneWithoutAnswer(String version) throws IOException {
         cluster.configure("1=127.0.0.1:" + FreePorts.find(1).get(0));
         cluster.start(1, earlier(version));
@@ -201,10 +202,10 @@ class UpgradeIT {
         assertThat(cluster.member(1).awaitEnd()).isEqualTo(Lanes.HALTED);
     }
 
-    /** No other member can repair anything, and the client's session must survive with the data. */
+    /** There is no other member to repair the data, and the client's session must survive too. */
     @ParameterizedTest
     @MethodSource("versionsWithServices")
-    void data_of_a_store_a_host_sql_and_ranges_opens_whole_after_a_kill(String version) {
+    void data_of_a_store_a_host_sql_and_ranges_opens_intact_after_a_kill(String version) {
         bootstrap(1, earlier(version), ServiceKind.values());
         cluster.startClient("then", 2, earlier(version));
         cluster.awaitMore();
@@ -215,7 +216,7 @@ class UpgradeIT {
         cluster.start(1, today(version));
         cluster.awaitCaughtUp(1);
         cluster.awaitMore();
-        cluster.member(1).kill(); // The second start reads what the first one has made of the earlier data.
+        cluster.member(1).kill(); // The second start reads the data as the first start has rewritten it.
         cluster.start(1, today(version));
         cluster.awaitMore();
         cluster.stopClientsAndVerify();
@@ -254,7 +255,7 @@ class UpgradeIT {
         cluster.stopClientsAndVerify();
     }
 
-    /** Keeps a member down until the two others have trimmed what it lacks, and have dropped it from memory. */
+    /** Keeps a member down until the two others have trimmed the commands that it missed from disk and memory. */
     private void catchUpBySnapshot(int lagging, Version ofLagging, Version ofOthers) {
         cluster.member(lagging).close();
         // A lane has one command in flight, so the command after that one was proposed after the member stopped.
@@ -317,7 +318,7 @@ class UpgradeIT {
         cluster.awaitCaughtUp(3);
         cluster.join(4, earlier(version), addresses.get(3), addresses.get(2));
         cluster.awaitCaughtUp(4);
-        cluster.replace(1, today(version)); // Meanwhile the quorum needs both new members.
+        cluster.replace(1, today(version)); // During the restart, the quorum needs both new members.
         cluster.stopClientsAndVerify();
     }
 
@@ -342,7 +343,7 @@ class UpgradeIT {
 
     private record Place(Path file, long at) {}
 
-    /** Changes a byte of a command that a member has voted for, with others behind it. */
+    /** Corrupts a byte of a command that a member has voted for and that is not the last one in its journal. */
     private void damage(int id) throws IOException {
         NavigableMap<Long, Place> commands = find(id, "then1 (\\d+);");
         Place damaged =
@@ -353,7 +354,7 @@ class UpgradeIT {
         }
     }
 
-    /** Where a member's journal has commands, by their numbers. */
+    /** {@return the locations of the matching commands in a member's journal, by command number} */
     private NavigableMap<Long, Place> find(int id, String command) throws IOException {
         NavigableMap<Long, Place> found = new TreeMap<>();
         for (Path file : segments(cluster.directory(id))) {

@@ -18,8 +18,8 @@ import java.util.stream.Stream;
 import javax.tools.ToolProvider;
 
 /**
- * A version of the library, as a class path for programs: its jars, the libraries that it needs, and the programs themselves, which are
- * compiled for the earlier version and run with any.
+ * A version of the library, as a class path for the test programs. The class path has the library's jars, its
+ * dependencies, and the programs, which are compiled for the earlier version and run with any version.
  */
 record Version(String name, List<Path> classPath) {
 
@@ -37,7 +37,7 @@ record Version(String name, List<Path> classPath) {
             "SqlService",
             "RangesService");
 
-    /** Every version that is kept. */
+    /** {@return the names of all earlier versions whose jars are kept} */
     static List<String> earlier() throws IOException {
         try (Stream<Path> places = Files.list(EARLIER)) {
             return places.filter(Files::isDirectory)
@@ -47,7 +47,7 @@ record Version(String name, List<Path> classPath) {
         }
     }
 
-    /** One of them. */
+    /** {@return the earlier version with the given name} */
     static Version earlier(String name, Path programs) {
         return with(
                 name,
@@ -67,7 +67,7 @@ record Version(String name, List<Path> classPath) {
         return EARLIER.resolve(name).resolve("paxos-" + module + ".jar");
     }
 
-    /** What this build has compiled. */
+    /** {@return the version that this build has compiled} */
     static Version today(Path programs) {
         return with("today", library(), programs);
     }
@@ -108,7 +108,7 @@ record Version(String name, List<Path> classPath) {
                 .forEach(program ->
                         arguments.add(SOURCES.resolve(program + ".java").toString()));
         assertThat(ToolProvider.getSystemJavaCompiler().run(null, null, null, arguments.toArray(String[]::new)))
-                .as("what the compiler says, for %s", name)
+                .as("exit code of the compiler for %s", name)
                 .isZero();
     }
 

@@ -16,13 +16,18 @@ import java.util.stream.StreamSupport;
 import org.junit.jupiter.api.Test;
 import org.yaml.snakeyaml.Yaml;
 
-/** The manifest in {@code docs/guide/containers.md} can be read, and its parts name each other rightly. Spring Boot brings the parser. */
+/**
+ * Checks that the Kubernetes manifest in {@code docs/guide/containers.md} parses and that its parts refer to each other
+ * correctly. The test is in this module because Spring Boot provides the YAML parser.
+ */
 class ManifestIT {
     private static final Path PAGE = Path.of("..", "..", "docs", "guide", "containers.md");
 
     @Test
-    void members_have_the_names_of_the_pods_and_probes_go_to_ports_that_there_are() throws IOException {
-        assumeThat(PAGE).as("this is a copy without the documentation").exists();
+    void member_addresses_match_the_pod_names_and_probes_use_declared_ports() throws IOException {
+        assumeThat(PAGE)
+                .as("the documentation is missing from this copy of the example")
+                .exists();
         Map<String, Object> objects = objects(Files.readString(PAGE));
         String name = text(objects, "StatefulSet", "metadata", "name");
         String service = text(objects, "StatefulSet", "spec", "serviceName");
@@ -47,7 +52,7 @@ class ManifestIT {
         }
     }
 
-    /** Its objects by their kinds, services by their names too. */
+    /** {@return the objects of the manifest, keyed by kind; the key of a service also contains its name} */
     private static Map<String, Object> objects(String page) {
         String manifest = page.split("```yaml\n", 2)[1].split("```", 2)[0];
         return StreamSupport.stream(new Yaml().loadAll(manifest).spliterator(), false)

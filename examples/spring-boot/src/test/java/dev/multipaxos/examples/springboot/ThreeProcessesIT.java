@@ -26,14 +26,14 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The application as it is delivered: three processes of its executable jar. */
+/** Runs the packaged application as three processes of its executable jar. */
 class ThreeProcessesIT {
     private static final Duration PATIENCE = Duration.ofMinutes(5);
     private static final int MEMBERS = 3;
 
     private final HttpClient client =
             HttpClient.newBuilder().connectTimeout(PATIENCE).build();
-    private final int[] ports = freePorts(2 * MEMBERS); // those of the members, then those of their REST interfaces
+    private final int[] ports = freePorts(2 * MEMBERS); // member ports, then REST ports
     private final Process[] processes = new Process[MEMBERS + 1];
 
     @TempDir
@@ -54,9 +54,9 @@ class ThreeProcessesIT {
     }
 
     @Test
-    void what_one_process_was_told_all_answer_also_after_one_was_killed_and_started_again() {
+    void a_write_to_one_process_is_readable_from_all_even_after_a_kill_and_restart() {
         assertThat(send(1, "PUT", "colour", "grün").statusCode())
-                .as("nothing was there before")
+                .as("the key had no previous value")
                 .isEqualTo(204);
         assertThat(send(2, "PUT", "colour", "blue").body()).isEqualTo("grün");
         assertThat(send(3, "GET", "colour", "").body()).isEqualTo("blue");
@@ -71,16 +71,16 @@ class ThreeProcessesIT {
         assertThat(send(3, "GET", "shape", "").statusCode()).isEqualTo(404);
     }
 
-    /** SIGTERM is what a service manager sends: Spring closes the node, and the process ends. */
+    /** A service manager sends SIGTERM. Spring then closes the node, and the process exits. */
     @Test
-    void a_process_that_is_asked_to_end_does_so() {
+    void a_process_exits_on_sigterm() {
         assertThat(send(1, "PUT", "colour", "red").statusCode()).isEqualTo(204);
         for (int member = 1; member <= MEMBERS; member++) {
             processes[member].destroy();
         }
         for (int member = 1; member <= MEMBERS; member++) {
             Process process = processes[member];
-            await("the end of member " + member).atMost(PATIENCE).until(() -> !process.isAlive());
+            await("member " + member + " exits").atMost(PATIENCE).until(() -> !process.isAlive());
         }
     }
 
@@ -88,7 +88,7 @@ class ThreeProcessesIT {
         List<String> command = new ArrayList<>(List.of(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                 "-Xmx256m",
-                "-XX:TieredStopAtLevel=1", // it starts sooner, and does not run for long
+                "-XX:TieredStopAtLevel=1", // faster startup for a short run
                 "-jar",
                 Path.of("target", "replicated-map.jar").toAbsolutePath().toString(),
                 "--map.node=" + member,
@@ -113,10 +113,10 @@ class ThreeProcessesIT {
     }
 
     private void awaitReadiness(int member) {
-        await("member " + member + " can serve")
+        await("member " + member + " is ready")
                 .atMost(PATIENCE)
-                .failFast("it has ended", () -> !processes[member].isAlive())
-                .ignoreExceptions() // it does not listen yet
+                .failFast("the process has exited", () -> !processes[member].isAlive())
+                .ignoreExceptions() // not listening yet
                 .until(() -> send(request(member, "/actuator/health/readiness").GET())
                                 .statusCode()
                         == 200);
@@ -138,7 +138,7 @@ class ThreeProcessesIT {
         return client.sendAsync(request.build(), BodyHandlers.ofString()).join();
     }
 
-    /** All are held at once, so that no two are the same. */
+    /** Keeps all sockets open until the last one is bound, so that the ports are distinct. */
     private static int[] freePorts(int count) {
         List<ServerSocket> held = new ArrayList<>();
         try {

@@ -11,7 +11,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** The demonstration is the first that many see. */
+/** Runs the demo, which is the first program that many users try. */
 @Timeout(300)
 class DemoIT {
     private final StringWriter said = new StringWriter();

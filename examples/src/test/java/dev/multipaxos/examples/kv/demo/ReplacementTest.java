@@ -14,7 +14,7 @@ class ReplacementTest {
     }
 
     @Test
-    void each_stage_took_until_the_next_was_seen() {
+    void each_stage_lasts_until_the_next_one_is_observed() {
         replacement.look(Stage.WAITING, at(11));
         replacement.look(Stage.CATCHING_UP, at(12));
         replacement.look(Stage.CATCHING_UP, at(14));
@@ -27,9 +27,9 @@ class ReplacementTest {
     }
 
     @Test
-    void a_stage_that_came_twice_counts_as_a_whole_and_one_that_nobody_saw_took_no_time() {
+    void a_repeated_stage_is_summed_and_an_unobserved_stage_takes_no_time() {
         replacement.look(Stage.CATCHING_UP, at(12));
-        replacement.look(Stage.WAITING, at(13)); // another leader begins anew
+        replacement.look(Stage.WAITING, at(13)); // a new leader restarts the change
         replacement.look(Stage.PROPOSED, at(16));
         replacement.look(Stage.SETTLED, at(18));
         assertThat(replacement)

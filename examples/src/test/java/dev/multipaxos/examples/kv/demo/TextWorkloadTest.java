@@ -17,7 +17,7 @@ class TextWorkloadTest {
     private Path directory;
 
     @Test
-    void lines_are_put_under_their_place_and_no_write_is_like_another() throws IOException {
+    void each_line_is_stored_under_its_file_and_number_and_all_writes_are_distinct() throws IOException {
         Files.createDirectories(directory.resolve("sub"));
         Files.createDirectories(directory.resolve("target"));
         Files.writeString(directory.resolve("a.md"), "first\n\nsecond\n");
@@ -44,7 +44,7 @@ class TextWorkloadTest {
     }
 
     @Test
-    void a_file_that_is_no_text_is_named() throws IOException {
+    void a_file_that_is_not_utf_8_is_reported() throws IOException {
         Path file = Files.write(directory.resolve("latin.txt"), new byte[] {'a', (byte) 0xE9, '\n'});
         assertThatThrownBy(() -> TextWorkload.of(file, 10))
                 .isInstanceOf(IOException.class)
@@ -52,7 +52,7 @@ class TextWorkloadTest {
     }
 
     @Test
-    void a_place_without_text_is_named() {
+    void a_directory_without_text_files_is_reported() {
         assertThatThrownBy(() -> TextWorkload.of(directory, 10))
                 .isInstanceOf(IOException.class)
                 .hasMessageContaining("there is no text in " + directory);

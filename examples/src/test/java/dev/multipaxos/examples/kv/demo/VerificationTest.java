@@ -9,7 +9,7 @@ import java.util.NavigableMap;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
-/** The check is checked: it must find each kind of anomaly. */
+/** Checks that the verification detects each kind of anomaly. */
 class VerificationTest {
     private static final List<KvCommand.Write> WRITES = List.of(
             new KvCommand.Put("p0", "zero"),
@@ -41,7 +41,7 @@ class VerificationTest {
     }
 
     @Test
-    void acknowledged_once_and_unknown_once_or_never_is_well() {
+    void acknowledged_writes_applied_once_and_unknown_writes_at_most_once_pass() {
         ledger.note(0, Ledger.Fate.ACKNOWLEDGED);
         ledger.note(1, Ledger.Fate.UNKNOWN);
         ledger.note(2, Ledger.Fate.ACKNOWLEDGED);
@@ -53,14 +53,14 @@ class VerificationTest {
     }
 
     @Test
-    void a_lost_write_is_found() {
+    void a_lost_write_is_detected() {
         ledger.note(0, Ledger.Fate.ACKNOWLEDGED);
         ledger.note(2, Ledger.Fate.ACKNOWLEDGED);
         assertThat(verify().problems()).hasSize(2).allMatch(problem -> problem.contains("lost"));
     }
 
     @Test
-    void a_write_that_came_twice_is_found_even_if_its_outcome_was_unknown() {
+    void a_duplicated_write_is_detected_even_if_its_outcome_was_unknown() {
         ledger.note(2, Ledger.Fate.ACKNOWLEDGED);
         ledger.note(3, Ledger.Fate.UNKNOWN);
         holds("list", "w2 w3 w2 w3 ");
@@ -69,14 +69,14 @@ class VerificationTest {
     }
 
     @Test
-    void a_phantom_of_a_write_that_failed_is_found() {
+    void a_failed_write_that_took_effect_is_detected() {
         holds("p1", "one");
         holds("list", "w4 ");
         assertThat(verify().problems()).hasSize(2).allMatch(problem -> problem.contains("no effect"));
     }
 
     @Test
-    void what_nobody_wrote_is_found() {
+    void data_that_no_client_wrote_is_detected() {
         ledger.note(0, Ledger.Fate.ACKNOWLEDGED);
         holds("p0", "zer0");
         holds("list", "w9 ");

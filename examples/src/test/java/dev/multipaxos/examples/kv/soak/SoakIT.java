@@ -14,22 +14,22 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 
-/** The members change while they die, hang and are cut off: {@code bin/kv soak}, which has minutes for it, in short. */
+/** A short run of {@code bin/kv soak}, which changes the members while it kills, pauses and partitions them. */
 @EnabledOnOs(value = OS.LINUX, disabledReason = "needs all of 127.0.0.0/8 on this machine, and signals")
 class SoakIT {
     private static final int SECONDS = Integer.getInteger("soak.seconds", 20);
     private static final Duration PATIENCE = Duration.ofMinutes(20);
 
     @Test
-    void nothing_is_lost_or_comes_twice_while_three_members_become_five_and_three_and_four() throws IOException {
+    void no_write_is_lost_or_duplicated_while_three_members_become_five_then_three_then_four() throws IOException {
         Path directory = Files.createDirectories(Path.of("target", "kv-it").toAbsolutePath());
         Path output = Files.createTempFile(directory, "soak-", ".log");
         List<String> program = List.of(
                 Kv.class.getName(), "soak", "--seconds", Integer.toString(SECONDS), "--dir", directory.toString());
-        // in a process of its own, since it has names of its own for this machine
+        // The soak test needs a separate process, because it defines its own host names for this machine.
         try (ServerProcess soak = new ServerProcess(List.of("-Xmx512m"), program, directory, output)) {
             soak.start();
-            await("its end").atMost(PATIENCE.plusSeconds(SECONDS)).until(() -> !soak.isAlive());
+            await("the soak test exits").atMost(PATIENCE.plusSeconds(SECONDS)).until(() -> !soak.isAlive());
             assertThat(soak.exitCode()).as(soak.output()).isEqualTo(Kv.OK);
             assertThat(soak.output()).contains("Passed after");
         }
