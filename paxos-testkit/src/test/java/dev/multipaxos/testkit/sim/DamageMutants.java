@@ -5,18 +5,19 @@ import static dev.multipaxos.testkit.sim.Mutant.runtime;
 
 import java.util.List;
 
-/** Bugs of a node whose disk has lost something, is full, or is not the one that it was. */
+/** Bugs in the handling of a disk that has lost data, is full, or has been replaced. */
 final class DamageMutants {
 
     private DamageMutants() {}
 
-    /** What was lost above the chosen prefix is taken for what it was not. */
+    /** Bugs in the handling of lost records for slots after the chosen prefix. */
     static List<Mutant> unknown() {
         return List.of(
                 core(
                                 "Recovery",
                                 "UNKNOWN_COUNTS_AS_EMPTY",
-                                "who has lost what it held in a slot counts there as if it had held nothing",
+                                "an acceptor that has lost its vote in a slot is counted as if it had never"
+                                        + " voted there",
                                 "return entry != null && (entry.chosen() || !entry.ballot().isBelow(lost));",
                                 "return true;")
                         .foundBy(
@@ -24,7 +25,8 @@ final class DamageMutants {
                 core(
                                 "Recovery",
                                 "UNKNOWN_BESIDE_ANY_VOTE",
-                                "who has lost what it held in a slot counts there beside a vote of any ballot",
+                                "an acceptor that has lost its vote in a slot is counted if any other vote"
+                                        + " is known, however low its ballot",
                                 "return entry != null && (entry.chosen() || !entry.ballot().isBelow(lost));",
                                 "return entry != null;")
                         .foundBy(
@@ -32,7 +34,7 @@ final class DamageMutants {
                 core(
                                 "Recovery",
                                 "READ_PAST_THE_UNKNOWN",
-                                "a leader takes slots that somebody has lost for ones in which nothing was",
+                                "a leader treats the slots that an acceptor has lost as empty",
                                 "top = Math.max(top, lost.last()); // there may have been a vote",
                                 "")
                         .foundBy(
@@ -40,40 +42,42 @@ final class DamageMutants {
                 core(
                                 "Acceptor",
                                 "UNKNOWN_NOT_SAID",
-                                "a promise passes over what was lost as if it had been empty",
+                                "a promise omits the slots that the acceptor has lost",
                                 "for (Unknown lost : unknown.ranges()) {",
                                 "unknown = UnknownSlots.NONE;\n        for (Unknown lost : unknown.ranges()) {")
                         .foundBy("core.UnknownSlotsTest.a_promise_names_what_is_lost_and_no_chunk_covers_it"),
                 core(
                                 "Replay",
                                 "OLDER_VOTE_INSTEAD_OF_THE_LOST",
-                                "the vote before the one that was lost is taken for the last",
+                                "replay treats the vote before a lost vote as the latest one",
                                 "touched.values().removeIf(entry -> !entry.chosen());",
                                 "")
                         .foundBy("core.ReplayTest.an_older_vote_does_not_stand_in_for_the_one_that_is_lost"),
                 core(
                                 "Replay",
                                 "PROMISE_OF_DAMAGE_FORGOTTEN",
-                                "what was promised behind lost records is not promised any more",
+                                "replay forgets a promise whose record was lost",
                                 "promised = promised.max(promisedBehind);",
                                 "")
                         .foundBy("core.ReplayTest.above_the_mark_a_slot_is_unknown_until_a_later_record_tells_it"));
     }
 
-    /** What was lost below the chosen prefix is done without. */
+    /** Bugs in the handling of lost records for slots within the chosen prefix. */
     static List<Mutant> rebuilding() {
         return List.of(
                 core(
                                 "Campaign",
                                 "LEADS_WHILE_REBUILDING",
-                                "a node that has lost chosen values leads, and nobody asks for them",
+                                "a node that has lost chosen values becomes the leader, and the values are"
+                                        + " never fetched",
                                 "                && !learner.isRebuilding()\n",
                                 "")
                         .foundBy("core.RebuildingTest.what_it_alone_knows_to_be_chosen_others_find_by_their_votes"),
                 core(
                                 "Compaction",
                                 "HOLDS_WHILE_REBUILDING",
-                                "a node says that it holds what it has executed again, and on no disk",
+                                "a rebuilding node reports that it holds slots that it has executed again"
+                                        + " but not stored",
                                 "return owedUpTo == 0 ? prefix : Math.min(prefix, owedFrom);",
                                 "return prefix;")
                         .foundBy(
@@ -81,27 +85,27 @@ final class DamageMutants {
                 runtime(
                                 "journal/LogReader",
                                 "OLDER_VOTE_SERVED_AS_CHOSEN",
-                                "what the journal still says of a slot of which records were lost is served as chosen",
+                                "an older vote is served as chosen for a slot whose later records were lost",
                                 "lost.containsAll(slot, slot) ? null : values.get(slot)",
                                 "values.get(slot)")
                         .foundBy("runtime.journal.LogReaderTest.damage_that_is_met_is_passed_over"),
                 runtime(
                                 "journal/LogReader",
                                 "VOTE_SERVED_BELOW_AN_INSTALL",
-                                "what was voted for before a snapshot was installed over it is served as chosen",
+                                "a vote for a slot that an installed snapshot covers is served as chosen",
                                 "wanted.fromSlot() <= silentUpTo",
                                 "wanted.fromSlot() < 0")
                         .foundBy(
                                 "runtime.journal.LogReaderTest.what_is_behind_an_installed_snapshot_is_not_read_whatever_this_node_voted_for"));
     }
 
-    /** A disk that is nearly full. */
+    /** Bugs in the handling of a nearly full disk. */
     static List<Mutant> room() {
         return List.of(
                 runtime(
                                 "Intake",
                                 "VALUES_TAKEN_ON_A_FULL_DISK",
-                                "a node votes for values that its disk may have no room for",
+                                "a node votes for values although its disk is nearly full",
                                 "return room.isShort()\n                || ",
                                 "return ")
                         .foundBy(
@@ -109,33 +113,33 @@ final class DamageMutants {
                 runtime(
                         "Intake",
                         "LEADS_ON_A_FULL_DISK",
-                        "a node leads that can take no values",
+                        "a node leads although it cannot store new values",
                         "parts.driver().handle(new Input.MayLead(may));",
                         "parts.driver().handle(new Input.MayLead(true));"),
                 runtime(
                                 "calls/PendingProposals",
                                 "REFUSED_THOUGH_IT_LEFT",
-                                "a call that has left is told that it was not taken",
+                                "a request that has already been sent fails as if it had never been" + " submitted",
                                 "call.submissions() == 0 && session.take(",
                                 "session.take(")
                         .foundBy("runtime.calls.PendingProposalsTest.what_is_refused_for_want_of_room_has_never_left"),
                 runtime(
                                 "journal/DiskRoom",
                                 "NO_VALUES_EVER_AGAIN",
-                                "a node does not notice that there is room again",
+                                "a node does not notice that its disk has free space again",
                                 "        space = found;\n",
                                 "        space = space.isFull() ? space : found;\n")
                         .foundBy(
                                 "runtime.journal.DiskRoomTest.every_change_of_what_the_room_means_is_noticed_once_and_back_again"));
     }
 
-    /** A storage that is not the one that the others know. */
+    /** Bugs in checking that a member still has the storage that its peers have recorded. */
     static List<Mutant> identity() {
         return List.of(
                 runtime(
                                 "peer/Handshake",
                                 "FRAMES_BEFORE_THE_PIN",
-                                "what a peer says counts before its storage is on the disk",
+                                "a peer's messages are processed before its storage id is durably recorded",
                                 "} else if (!known.isDurable()) {",
                                 "} else if (!known.isDurable() && known.storageId() == 0) {")
                         .foundBy(
@@ -143,7 +147,7 @@ final class DamageMutants {
                 runtime(
                                 "peer/Handshake",
                                 "ANOTHER_STORAGE_ADMITTED",
-                                "a node that comes back with another storage is let in",
+                                "a node that returns with a different storage is admitted",
                                 "if (known.storageId() != member.storageId()) {",
                                 "if (member.storageId() == 0) {")
                         .foundBy(
@@ -151,7 +155,7 @@ final class DamageMutants {
                 runtime(
                                 "peer/KnownStorage",
                                 "OLD_COPY_ADMITTED",
-                                "a node that comes back with less than it had is let in",
+                                "a node that returns with a stale copy of its storage is admitted",
                                 "if (at < least) {",
                                 "if (at < 0) {")
                         .foundBy(
@@ -159,7 +163,7 @@ final class DamageMutants {
                 runtime(
                                 "peer/FoundingWait",
                                 "FOUNDING_GATE_OPEN_AT_ONCE",
-                                "a new storage votes before the other founders know it",
+                                "a new storage votes before the other initial members have recorded its id",
                                 "this.over = confirmed || needed == 0;",
                                 "this.over = true;")
                         .foundBy(
@@ -167,7 +171,8 @@ final class DamageMutants {
                 runtime(
                                 "peer/FoundingWait",
                                 "FOUNDED_BY_HALF",
-                                "half of the other founders are enough to let a storage vote",
+                                "a storage may vote when only half of the other initial members have"
+                                        + " recorded its id",
                                 "return others == 0 ? 0 : others / 2 + 1;",
                                 "return (others + 1) / 2;")
                         .foundBy(

@@ -17,15 +17,15 @@ import org.slf4j.Logger;
 import picocli.CommandLine;
 
 /**
- * The same seeds in virtual machines that have hardly anything in common do the same, event by event. {@code
- * -Ddeterminism.seeds=N} and {@code -Ddeterminism.events=N} choose more of them.
+ * Checks that the same seeds produce the same events in JVMs with very different settings. Use {@code
+ * -Ddeterminism.seeds=N} and {@code -Ddeterminism.events=N} for a longer run.
  */
 class DeterminismTest {
 
     private static final List<String> ONE = List.of(
             "-Xmx256m", "-XX:+UseSerialGC", "-Duser.language=tr", "-Duser.country=TR", "-Dfile.encoding=ISO-8859-1");
 
-    /** Other identity hashes, other salt of the immutable sets, another time zone, compiled differently. */
+    /** Changes the identity hashes, the iteration order of immutable sets, the time zone and the JIT compiler. */
     private static final List<String> OTHER = List.of(
             "-Xmx700m",
             "-XX:+UseG1GC",
@@ -38,7 +38,7 @@ class DeterminismTest {
             "-Dfile.encoding=UTF-8");
 
     @Test
-    void virtual_machines_of_other_kinds_come_to_the_same() throws Exception {
+    void differently_configured_jvms_produce_the_same_trace_hash() throws Exception {
         String one = simulate(ONE, "1");
         String other = simulate(OTHER, "2");
 
@@ -74,7 +74,8 @@ class DeterminismTest {
                         Simulate.class,
                         Replica.class,
                         FileStorage.class,
-                        classNamed("com.google.protobuf.CodedInputStream"), // this module does not read it
+                        // This module does not read the protobuf module.
+                        classNamed("com.google.protobuf.CodedInputStream"),
                         Logger.class,
                         CommandLine.class)
                 .map(DeterminismTest::home)

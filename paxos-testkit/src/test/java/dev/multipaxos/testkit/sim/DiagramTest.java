@@ -21,7 +21,7 @@ class DiagramTest {
             new Message.Accept(BALLOT, 7, new Value.Batch(1, Bytes.wrap(new byte[] {1, 2})), 6);
 
     @Test
-    void it_is_well_formed_and_shows_every_message_that_arrives_in_a_small_run() {
+    void the_diagram_of_a_small_run_is_well_formed_and_shows_every_delivered_message() {
         Trace trace = new Trace(3, Integer.MAX_VALUE, step -> {});
         new Simulation(3, SimulationConfig.parse("nodes=3,faults=none,force=KILL"))
                 .traced(trace::add)
@@ -60,7 +60,7 @@ class DiagramTest {
     }
 
     @Test
-    void what_is_lost_repeated_crashed_and_forced_is_marked() {
+    void lost_and_duplicate_messages_crashes_and_fsyncs_are_marked() {
         String svg = draw(
                 new Step.AtNode(1, 5, 1, Step.Kind.FORCED, "has forced 1 records"),
                 new Step.Sent(1, 10, 1, 1, 2, ACCEPT),
@@ -81,7 +81,7 @@ class DiagramTest {
     }
 
     @Test
-    void heartbeats_that_say_nothing_new_are_counted_only() {
+    void repeated_identical_heartbeats_are_counted_but_not_drawn() {
         Step[] steps = new Step[40];
         Message beat = new Message.Heartbeat(BALLOT, 6, 0, 0);
         for (int i = 0; i < 20; i++) {
@@ -93,7 +93,7 @@ class DiagramTest {
     }
 
     @Test
-    void a_window_begins_with_what_the_nodes_were_doing_before() {
+    void a_truncated_trace_is_drawn_with_the_node_states_from_before_its_first_step() {
         Trace trace = new Trace(2, 2, step -> {});
         trace.add(new Step.AtNode(1, 1, 1, Step.Kind.START, "starts"));
         trace.add(new Step.AtNode(2, 2, 1, Step.Kind.LEAD, "leads"));
@@ -119,7 +119,7 @@ class DiagramTest {
         return svg;
     }
 
-    /** Every element is closed where it must be, and what is between them is escaped. */
+    /** Asserts that all elements are properly nested and closed, and that the text between them is escaped. */
     private static void mustBeWellFormed(String svg) {
         Deque<String> open = new ArrayDeque<>();
         Matcher tags =

@@ -13,20 +13,20 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.IntFunction;
 import org.junit.jupiter.api.Test;
 
-/** Whole members compare their copies of the state. */
+/** Tests divergence detection between complete nodes. */
 class DifferingCopiesTest {
 
     private static final Duration SECOND = Duration.ofSeconds(1);
     private static final Duration DEADLINE = Duration.ofSeconds(10);
 
-    /** What a member compares ends with an interval of ten seconds, and is known when the next command comes. */
+    /** The seconds to wait for one comparison. An interval lasts ten seconds, and the next command closes it. */
     private static final int INTERVAL = 12;
 
     private static final long FIRST_SEED = 5_000_001;
     private static final int SEEDS = 20;
     private static final long EVENTS = 4_000;
 
-    /** Has something in its state that shows in no answer, and a digest of it. */
+    /** A state machine with a field that affects its digest but none of its results. */
     private static final class Reserved extends Sum {
         private long reserve;
 
@@ -48,7 +48,7 @@ class DifferingCopiesTest {
         return cluster;
     }
 
-    /** A command in each second, of the first two members in turn. */
+    /** Proposes one command per second at member 1, or at member 2 if member 1 has stopped. */
     private static void work(SteppedCluster cluster, int seconds) throws Exception {
         for (int second = 0; second < seconds; second++) {
             int member = cluster.member(1).failure() == null ? 1 : 2;
@@ -65,7 +65,7 @@ class DifferingCopiesTest {
     }
 
     @Test
-    void members_whose_copies_are_alike_go_on_also_when_they_restart() throws Exception {
+    void members_with_identical_replicas_keep_running_across_restarts() throws Exception {
         SteppedCluster cluster = cluster(id -> new Reserved());
         for (int id = 1; id <= SteppedCluster.SIZE; id++) {
             cluster.restart(id, new Reserved(), 0);
@@ -75,7 +75,8 @@ class DifferingCopiesTest {
     }
 
     @Test
-    void a_member_with_a_flipped_bit_stops_within_an_interval_and_names_the_first_other_answer() throws Exception {
+    void a_member_with_a_flipped_bit_stops_within_an_interval_and_reports_the_first_differing_result()
+            throws Exception {
         SteppedCluster cluster = cluster(id -> new Sum());
         cluster.member(3).machine.sum ^= 1 << 20;
         work(cluster, INTERVAL);
@@ -91,7 +92,7 @@ class DifferingCopiesTest {
     }
 
     @Test
-    void a_flipped_bit_that_shows_in_no_answer_is_found_by_the_digest_of_the_state() throws Exception {
+    void a_flipped_bit_that_affects_no_result_is_detected_by_the_state_digest() throws Exception {
         SteppedCluster cluster = cluster(id -> new Reserved());
         ((Reserved) cluster.member(2).machine).reserve ^= 1;
         work(cluster, INTERVAL);
@@ -101,12 +102,12 @@ class DifferingCopiesTest {
     }
 
     @Test
-    void a_restart_does_not_bring_a_state_back_that_was_found_to_be_another() throws Exception {
+    void a_member_whose_state_has_diverged_refuses_to_restart() throws Exception {
         SteppedCluster cluster = cluster(id -> new Sum());
         cluster.member(3).machine.sum ^= 1;
         CompletableFuture<Long> snapshot = cluster.member(3).node.snapshot();
         work(cluster, INTERVAL);
-        assertThat(snapshot).as("which has the wrong state").isCompleted();
+        assertThat(snapshot).as("the snapshot of the diverged state").isCompleted();
         assertThat(cluster.member(3).failure()).isNotNull();
         for (int attempt = 0; attempt < 2; attempt++) {
             assertThatThrownBy(() -> cluster.restart(3, new Sum(), 0))
@@ -118,8 +119,8 @@ class DifferingCopiesTest {
     }
 
     @Test
-    void a_state_machine_that_reads_a_clock_is_named_once_and_stops_nobody() throws Exception {
-        AtomicLong clock = new AtomicLong(); // of which nobody reads the same time twice
+    void a_state_machine_that_reads_a_clock_is_reported_once_and_stops_no_member() throws Exception {
+        AtomicLong clock = new AtomicLong(); // Every read returns a different time.
         SteppedCluster cluster = cluster(id -> new Sum() {
             @Override
             public Long apply(Context at, Long delta) {
@@ -135,9 +136,11 @@ class DifferingCopiesTest {
                         && what.contains("is that to command 1 of session"));
     }
 
-    /** Members are killed, lose power, are upgraded, and are set to snapshots in the middle of an interval. */
+    /**
+     * The simulated members are killed, lose power, are upgraded, and install snapshots in the middle of an interval.
+     */
     @Test
-    void no_simulated_member_ever_finds_another_copy() {
+    void simulated_runs_never_report_a_false_divergence() {
         int compared = 0;
         for (long seed = FIRST_SEED; compared < SEEDS; seed++) {
             if (Swarm.intervalMillis(seed) > 0) {
@@ -148,7 +151,7 @@ class DifferingCopiesTest {
     }
 
     @Test
-    void members_with_another_version_may_answer_otherwise() throws Exception {
+    void members_with_different_application_versions_may_return_different_results() throws Exception {
         SteppedCluster cluster = cluster(id -> new Sum());
         for (int id = 1; id <= SteppedCluster.SIZE; id++) {
             cluster.restart(

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** What a simulated disk does wrong, and that a cluster stands it. */
+/** Tests the faults of the simulated disk, and that a cluster tolerates them. */
 class DiskFaultsTest {
     private static final long EVENTS = 5_000;
     private static final String JOURNAL = "journal-1";
@@ -26,19 +26,21 @@ class DiskFaultsTest {
 
     @ParameterizedTest
     @EnumSource(names = {"ROT", "LOST_WRITE", "MISDIRECTED_WRITE"})
-    void a_damaged_disk_is_found_and_the_others_go_on(Fault damage) {
+    void corruption_on_one_disk_is_detected_and_the_other_nodes_continue(Fault damage) {
         int found = 0;
         for (long seed = 1; seed <= 40; seed++) {
             Simulation simulation = new Simulation(
                     seed, new SimulationConfig(3, 5, List.of(damage, Fault.POWER_LOSS)).withUnboundedEvery(0));
-            simulation.run(EVENTS); // at the end it goes on, or this is a violation
+            simulation.run(EVENTS); // The run fails unless the cluster makes progress at the end.
             found += found(simulation).size();
         }
-        assertThat(found).as("nodes that stopped, or went on to be repaired").isGreaterThan(5);
+        assertThat(found)
+                .as("nodes that detected corruption and then stopped or were repaired")
+                .isGreaterThan(5);
     }
 
     @Test
-    void rot_that_nobody_comes_to_is_found_by_the_scrubber_and_goes_with_the_repair() {
+    void bit_rot_in_unread_data_is_detected_by_the_scrubber_and_repaired() {
         Coverage coverage = new Coverage();
         for (long seed = 1; seed <= 40; seed++) {
             coverage.add(new Simulation(seed, new SimulationConfig(3, 5, List.of(Fault.ROT)).withUnboundedEvery(0))
@@ -50,14 +52,14 @@ class DiskFaultsTest {
     }
 
     @Test
-    void a_disk_that_does_not_keep_the_snapshot_that_was_restored_stops_its_node_and_no_other() {
+    void a_disk_that_loses_a_restored_snapshot_stops_only_its_own_node() {
         Result result = new Simulation(81_000_044, SimulationConfig.DEFAULT).run(20_000);
 
         assertThat(result.crashes()).isPositive();
     }
 
     @Test
-    void any_disk_may_be_damaged_and_nothing_false_is_said() {
+    void safety_holds_even_if_all_disks_may_be_corrupted() {
         int lost = 0;
         List<Fault> faults = List.of(Fault.ROT, Fault.LOST_WRITE, Fault.MISDIRECTED_WRITE, Fault.POWER_LOSS);
         for (long seed = 1; seed <= 40; seed++) {
@@ -65,7 +67,9 @@ class DiskFaultsTest {
             simulation.run(EVENTS);
             lost += found(simulation).size() > 1 ? 1 : 0;
         }
-        assertThat(lost).as("runs that lost more than they can bear").isGreaterThan(5);
+        assertThat(lost)
+                .as("runs with more corrupt disks than the cluster can tolerate")
+                .isGreaterThan(5);
     }
 
     private static List<SimulatedNode> found(Simulation simulation) {
@@ -76,7 +80,7 @@ class DiskFaultsTest {
 
     @ParameterizedTest
     @EnumSource(names = {"READ_ERROR", "DISK_FULL", "REORDERED_NAMES"})
-    void a_disk_that_fails_and_works_again_costs_nothing(Fault fault) {
+    void a_cluster_survives_transient_disk_faults(Fault fault) {
         long crashes = 0;
         for (long seed = 1; seed <= 20; seed++) {
             crashes += new Simulation(
@@ -87,9 +91,12 @@ class DiskFaultsTest {
         assertThat(crashes).isGreaterThan(20);
     }
 
-    /** A process that is started again after a failed force reads the tail past the page cache, and relies on nothing else. */
+    /**
+     * After a failed fsync, a restarted process must read the tail of the journal with direct I/O and must not rely on
+     * the page cache.
+     */
     @Test
-    void a_page_cache_that_lies_after_a_failed_force_costs_nothing() {
+    void a_cluster_survives_a_page_cache_that_shows_unwritten_data_after_a_failed_fsync() {
         long crashes = 0;
         for (long seed = 1; seed <= 100; seed++) {
             crashes += new Simulation(
@@ -129,7 +136,7 @@ class DiskFaultsTest {
     }
 
     @Test
-    void rot_strikes_a_journal_below_its_last_batch_and_another_file_anywhere() throws Exception {
+    void bit_rot_spares_the_last_batch_of_a_journal_but_may_hit_any_part_of_other_files() throws Exception {
         DiskFile journal = written(JOURNAL, 1000, 1000);
         DiskFile other = written("MANIFEST", 1000);
         byte[] last = Arrays.copyOfRange(contents(journal), 1000, 2000);
@@ -145,7 +152,7 @@ class DiskFaultsTest {
     }
 
     @Test
-    void a_lost_write_is_seen_when_the_cache_is_gone_and_a_later_batch_has_marked_it() throws Exception {
+    void a_lost_write_becomes_visible_after_a_later_batch_and_a_power_loss() throws Exception {
         DiskFile journal = written(JOURNAL, 1000);
         disk.loseNextWrite(random, false);
         write(journal, 1000, 1000, 8);
@@ -161,7 +168,7 @@ class DiskFaultsTest {
     }
 
     @Test
-    void a_misdirected_write_is_missing_here_and_is_seen_there() throws Exception {
+    void a_misdirected_write_is_missing_from_its_position_after_a_power_loss() throws Exception {
         DiskFile journal = written(JOURNAL, 1024);
         DiskFile other = written("MANIFEST", 1024);
         disk.loseNextWrite(random, true);
@@ -184,7 +191,7 @@ class DiskFaultsTest {
     }
 
     @Test
-    void a_full_disk_takes_what_needs_no_room_and_everything_once_there_is_some() throws Exception {
+    void a_full_disk_allows_overwrites_but_rejects_growth_until_space_is_freed() throws Exception {
         DiskFile file = written(JOURNAL, 1000);
         disk.fill(100);
         write(file, 0, 1000, 1);
@@ -197,7 +204,7 @@ class DiskFaultsTest {
     }
 
     @Test
-    void after_a_failed_force_a_lying_cache_shows_what_is_not_on_the_disk() throws Exception {
+    void after_a_failed_fsync_the_page_cache_can_show_data_that_is_not_on_the_disk() throws Exception {
         behave(Fault.LYING_PAGE_CACHE);
         DiskFile file = written(JOURNAL, 8192);
         write(file, 0, 8192, 8);
@@ -209,12 +216,12 @@ class DiskFaultsTest {
         write(file, 5000, 1, 9);
         file.force(false);
         disk.losePower(random);
-        assertThat(contents(file)[0]).as("a page that no one wrote again").isEqualTo((byte) 7);
-        assertThat(contents(file)[4999]).as("a page that was").isEqualTo((byte) 8);
+        assertThat(contents(file)[0]).as("a page that was not written again").isEqualTo((byte) 7);
+        assertThat(contents(file)[4999]).as("a page that was written again").isEqualTo((byte) 8);
     }
 
     @Test
-    void names_may_reach_the_disk_in_another_order() throws Exception {
+    void directory_entries_may_become_durable_out_of_order() throws Exception {
         boolean lastWithoutFirst = false;
         for (int i = 0; i < 30; i++) {
             SimulatedDisk copy = disk.copy();
@@ -227,9 +234,9 @@ class DiskFaultsTest {
         assertThat(lastWithoutFirst).isTrue();
     }
 
-    /** That a last batch is gone which nothing follows no storage can notice. */
+    /** The simulated disk never loses the last batch, because no storage could detect that loss. */
     @Test
-    void a_segment_that_was_the_reserve_loses_a_write_only_when_another_follows() throws Exception {
+    void a_segment_renamed_from_the_reserve_loses_a_write_only_if_another_write_follows() throws Exception {
         disk.create("RESERVE").close();
         disk.rename("RESERVE", JOURNAL);
         disk.syncDirectory();

@@ -7,7 +7,7 @@ import static dev.multipaxos.testkit.sim.Mutant.storage;
 
 import java.util.List;
 
-/** Bugs that only a long time, a full memory or just the wrong size shows. */
+/** Bugs that appear only after a long time, at the memory limit, or at a boundary size. */
 final class EnduranceMutants {
 
     private EnduranceMutants() {}
@@ -17,7 +17,7 @@ final class EnduranceMutants {
                 netty(
                                 "Servers",
                                 "PAUSE_GROWS_FOR_EVER",
-                                "a client's pause between two attempts doubles without end",
+                                "a client's retry backoff doubles without limit",
                                 "leader == null ? PAUSE_NANOS_MAX : PAUSE_NANOS_MIN",
                                 "Long.MAX_VALUE")
                         .foundBy(
@@ -25,7 +25,8 @@ final class EnduranceMutants {
                 netty(
                                 "Servers",
                                 "SAME_SERVER_AGAIN",
-                                "a client dials the same server again while all failures are fresh",
+                                "a client keeps connecting to the same server while all servers have failed"
+                                        + " recently",
                                 "turn = (turn + 1) % known.size();\n        for",
                                 "for")
                         .foundBy(
@@ -33,7 +34,8 @@ final class EnduranceMutants {
                 netty(
                                 "Servers",
                                 "HINTS_FOLLOWED_FOR_EVER",
-                                "two members that name each other keep a client from the third",
+                                "a client follows the leader hints of two members that name each other, and"
+                                        + " never tries the third",
                                 "preferred != null && ++leadersInTurn <= known.size()",
                                 "preferred != null")
                         .foundBy(
@@ -41,7 +43,7 @@ final class EnduranceMutants {
                 runtime(
                                 "snapshot/SnapshotRetry",
                                 "RETRY_GROWS_FOR_EVER",
-                                "the pause before a snapshot is read again doubles without end",
+                                "the backoff for reading a snapshot again doubles without limit",
                                 "PAUSE_NANOS_MAX, failures",
                                 "Long.MAX_VALUE, failures")
                         .foundBy(
@@ -49,14 +51,14 @@ final class EnduranceMutants {
                 storage(
                                 "SnapshotWriter",
                                 "LONELY_BYTE_LOST",
-                                "the last byte of a snapshot is lost if it has a chunk for itself",
+                                "the last byte of a snapshot is lost if it is the only byte of its chunk",
                                 "if (chunk.position() > 0) {",
                                 "if (chunk.position() > 1) {")
                         .foundBy("storage.BordersTest.a_snapshot_that_just_fills_a_chunk_is_read_as_it_was_written"),
                 storage(
                                 "Batch",
                                 "RECORD_BEHIND_THE_CHUNK",
-                                "a record is put into a chunk that lacks eight bytes for it",
+                                "a record is written into a chunk that is up to eight bytes too small",
                                 ".remaining() >= length)",
                                 ".remaining() >= length - 8)")
                         .foundBy(
@@ -64,21 +66,22 @@ final class EnduranceMutants {
                 core(
                                 "Compaction",
                                 "REBUILDING_TAKES_VOTES",
-                                "a member that waits for lost choices takes votes however full it is",
+                                "a rebuilding member keeps accepting values beyond its memory limit",
                                 "learner.executed() != log.base()",
                                 "learner.executed() > log.base()")
                         .foundBy("core.RebuildingTest.memory_stays_bounded_while_what_is_lost_does_not_come"),
                 core(
                                 "CatchUp",
                                 "REBUILDING_FETCHES_ALL",
-                                "a member that waits for lost choices fetches all that follows them",
+                                "a rebuilding member fetches all later slots, regardless of its memory" + " limit",
                                 " && !(piles && log.bytes() > parameters.retainedBytesMax())",
                                 "")
                         .foundBy("core.RebuildingTest.memory_stays_bounded_while_what_is_lost_does_not_come"),
                 core(
                                 "Proposer",
                                 "GAP_FILLS_MEMORY",
-                                "a leader goes on behind a slot that does not get chosen, however full its memory is",
+                                "a leader keeps proposing after a slot that is not chosen, regardless of"
+                                        + " its memory limit",
                                 " || log.bytes() > parameters.memoryBytesMax()",
                                 "")
                         .foundBy("core.FlowTest.memory_stays_bounded_while_one_slot_does_not_arrive_anywhere"));

@@ -4,7 +4,7 @@ import static dev.multipaxos.testkit.sim.Mutant.runtime;
 
 import java.util.List;
 
-/** Bugs in what a state machine is told without a command: timers, and sessions that have ended. */
+/** Bugs in the events that a state machine receives without a command: timers and session ends. */
 final class EventMutants {
     private static final String SIMULATED =
             "testkit.sim.TimersTest.timers_and_ended_sessions_come_in_the_same_slots_whatever_goes_wrong";
@@ -16,7 +16,8 @@ final class EventMutants {
                 runtime(
                                 "execution/Execution",
                                 "TIMER_FIRES_ONCE_MORE_WHEN_RESTORED",
-                                "a member that comes from a snapshot fires its next timer at once, and the others do so later",
+                                "a member that restores a snapshot fires its next timer immediately,"
+                                        + " earlier than the other members",
                                 "                stateMachine.restore(in);\n",
                                 """
                                                 stateMachine.restore(in);
@@ -28,7 +29,8 @@ final class EventMutants {
                 runtime(
                                 "execution/LogEvents",
                                 "TIMER_FORGOTTEN_BY_A_RESTART",
-                                "a timer fires only if an earlier slot of this life has seen it",
+                                "a timer fires only if it was already set at an earlier slot since the last"
+                                        + " restart",
                                 "    void fire(Place at) {\n",
                                 """
                                     private long seen = NEVER;
@@ -44,14 +46,14 @@ final class EventMutants {
                 runtime(
                                 "session/Sessions",
                                 "SESSION_END_TOLD_BY_SOME",
-                                "a member that is set to a snapshot takes the sessions that it had for ended",
+                                "a member that installs a snapshot reports all of its previous sessions as" + " ended",
                                 "        byLastUse.clear();\n        read.values()",
                                 "        ended.addAll(ids());\n        byLastUse.clear();\n        read.values()")
                         .foundBy(SIMULATED),
                 runtime(
                                 "execution/LogEvents",
                                 "EVENTS_BEFORE_ALL_KNOW_THEM",
-                                "a member tells its state machine of events while others cannot",
+                                "a member delivers events to its state machine before all members support" + " them",
                                 "used && levels.now().covers(Levels.EVENTS)",
                                 "used")
                         .foundBy(
@@ -59,7 +61,7 @@ final class EventMutants {
                 runtime(
                                 "loop/StampClock",
                                 "TIMER_WAITS_FOR_A_COMMAND",
-                                "while nobody proposes anything no timer fires",
+                                "timers do not fire until a command is proposed",
                                 "return timer <= now()",
                                 "return timer < 0")
                         .foundBy("runtime.loop.StampClockTest.a_timer_is_due_once_until_its_batch_may_be_lost"));

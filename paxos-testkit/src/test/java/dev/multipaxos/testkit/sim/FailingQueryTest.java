@@ -12,17 +12,17 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * A query that fails once. A node hands what it throws on to whoever asked, who may be down or out of reach by then: the run must
- * fail all the same.
+ * Tests that a query that throws once fails the simulation. The node returns the exception to the caller, but the run
+ * must fail even if that caller is down or unreachable by then.
  */
 class FailingQueryTest {
 
     private static final long EVENTS = 10_000;
 
-    /** In each of these the node was gone, or the answer lost, before anybody looked. */
+    /** With each of these seeds, the node goes down or the response is lost before the caller sees the failure. */
     @ParameterizedTest
     @ValueSource(longs = {3, 4, 28, 44, 48, 49, 60, 62, 72, 77, 84, 92, 111})
-    void ends_the_run_whoever_asked(long seed) {
+    void a_failing_query_fails_the_run_even_if_its_caller_never_sees_the_failure(long seed) {
         Simulation simulation = new Simulation(seed, SimulationConfig.DEFAULT, new FailingOnce(1 + (int) seed % 20));
 
         assertThatThrownBy(() -> simulation.run(EVENTS))
@@ -30,7 +30,7 @@ class FailingQueryTest {
                 .hasMessageContaining("a planted failure");
     }
 
-    /** Registers, and a query too many. */
+    /** The register workload, except that one query throws. */
     private static final class FailingOnce implements Workload<Registers.Operation, Long> {
         private final Registers registers = new Registers();
         private int left;

@@ -12,7 +12,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** The event loop is woken for what the state machine has done when it waits for that, and only then. */
+/** Tests that the state machine's progress wakes the event loop only if the loop is waiting for it. */
 class FewTurnsTest {
     private static final Duration DEADLINE = Duration.ofMinutes(1);
 
@@ -31,7 +31,7 @@ class FewTurnsTest {
     }
 
     @Test
-    void one_command_is_answered_without_another_turn_and_the_next_tick_notices_it() throws Exception {
+    void a_single_command_completes_without_waking_the_loop_which_catches_up_at_the_next_tick() throws Exception {
         SteppedNode<Long, Long> node = cluster.member(leader).node;
         CompletableFuture<Long> call = node.propose(1L, DEADLINE);
         cluster.settle();
@@ -42,7 +42,7 @@ class FewTurnsTest {
     }
 
     @Test
-    void more_calls_than_a_session_has_numbers_for_are_answered_though_no_time_passes() throws Exception {
+    void more_calls_than_the_session_window_complete_without_a_tick() throws Exception {
         for (int id = 1; id <= SteppedCluster.SIZE; id++) {
             SteppedNode<Long, Long> node = cluster.member(id).node;
             List<CompletableFuture<Long>> calls = Stream.generate(() -> node.propose(1L, DEADLINE))
@@ -54,7 +54,7 @@ class FewTurnsTest {
     }
 
     @Test
-    void one_call_after_the_other_goes_round_the_ring_though_no_time_passes() throws Exception {
+    void sequential_calls_wrap_around_the_ring_without_a_tick() throws Exception {
         for (int i = 0; i < 300; i++) {
             CompletableFuture<Long> call =
                     cluster.member(1 + i % SteppedCluster.SIZE).node.propose(1L, DEADLINE);

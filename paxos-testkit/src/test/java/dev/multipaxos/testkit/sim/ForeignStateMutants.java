@@ -4,7 +4,9 @@ import static dev.multipaxos.testkit.sim.Mutant.runtime;
 
 import java.util.List;
 
-/** Bugs that let foreign or outdated state into a cluster. The recorded seeds do not draw the faults that reveal them. */
+/**
+ * Bugs that let foreign or stale state into a cluster. The recorded seeds do not select the faults that reveal them.
+ */
 final class ForeignStateMutants {
 
     private ForeignStateMutants() {}
@@ -28,7 +30,7 @@ final class ForeignStateMutants {
                 runtime(
                                 "peer/Handshake",
                                 "INSTANCE_NOT_COMPARED",
-                                "a peer of a cluster that was bootstrapped alike is admitted",
+                                "a peer from another cluster with the same bootstrap configuration is" + " admitted",
                                 "InstanceId.differ(member.instanceId(), instanceId())",
                                 "InstanceId.differ(instanceId(), instanceId())")
                         .foundBy("testkit.sim.ForeignStateTest.no_node_admits_a_foreign_directory"),
@@ -42,7 +44,7 @@ final class ForeignStateMutants {
                 runtime(
                                 "StateSources",
                                 "PROGRESS_OF_NON_MEMBER",
-                                "the progress that a joining node claims is believed",
+                                "the progress that a joining node claims is trusted",
                                 "claimedProgress(message) <= replica.knownUpTo()",
                                 "claimedProgress(message) >= 0")
                         .foundBy("testkit.sim.ForeignStateTest.no_node_accepts_progress_or_state_from_a_joining_node"),
@@ -63,7 +65,8 @@ final class ForeignStateMutants {
                 runtime(
                                 "StorageStart",
                                 "RESTART_POINT_RENEWED",
-                                "every start sets a new restart point, so that failed starts make an old copy look new",
+                                "every start sets a new restart point, so that failed starts make a stale"
+                                        + " data directory look current",
                                 "if (kept != null) {",
                                 "if (kept != null && token == 0) {")
                         .foundBy("testkit.sim.ForeignStateTest.no_node_admits_an_old_copy_that_was_started_often"),

@@ -6,10 +6,12 @@ import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-/** Simulated clusters keep out the state of other clusters, and old copies of their own, while nodes crash. */
+/**
+ * Tests that simulated clusters reject the state of other clusters and stale copies of their own, while nodes crash.
+ */
 class ForeignStateTest {
 
-    /** {@return the coverage of a few seeds, each of which ends with a violation if foreign state is accepted} */
+    /** {@return the coverage of several seeds; a seed fails with a violation if foreign state is accepted} */
     private static Coverage run(Fault fault, int seeds) {
         SimulationConfig config = new SimulationConfig(3, 5, List.of(fault, Fault.KILL, Fault.PARTITION))
                 .withForced(Set.of(fault))
@@ -46,7 +48,7 @@ class ForeignStateTest {
     }
 
     @Test
-    void no_node_admits_an_old_copy_that_was_started_often() {
+    void no_node_admits_a_stale_data_directory_that_was_started_many_times() {
         assertThat(run(Fault.OLD_DISK, 20).count(Situation.OLD_COPY_STARTED_OFTEN))
                 .isGreaterThan(1);
     }

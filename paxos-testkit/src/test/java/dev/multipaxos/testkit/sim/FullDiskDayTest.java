@@ -7,15 +7,18 @@ import dev.multipaxos.PaxosException;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
-/** Disks that have no room for a day, whatever is deleted on them, and then have. */
+/** Tests recovery from disks that stay full for a day, even if the node deletes files. */
 class FullDiskDayTest {
 
     private static final Duration DEADLINE = Duration.ofSeconds(10);
 
-    /** A volume is looked at once a second, and a segment that could not be made is tried again after sixteen. */
+    /**
+     * The time that a node needs to notice free space. It checks the volume once a second, and retries a failed segment
+     * allocation after sixteen seconds.
+     */
     private static final Duration NOTICED = Duration.ofSeconds(20);
 
-    /** What is left is enough for the small files, and for no segment. */
+    /** The remaining free space, which is enough for the small files but not for a segment. */
     private static final int LEFT_BYTES = 100_000;
 
     private final SteppedCluster cluster = new SteppedCluster();
@@ -30,7 +33,7 @@ class FullDiskDayTest {
                 .hasCauseInstanceOf(PaxosException.DiskFull.class);
     }
 
-    /** Lets a day pass on which other programs take whatever room there is for the first so many members. */
+    /** Simulates a day in which other programs consume all free space on the disks of members 1 to {@code members}. */
     private void fillForADay(int members, Each each) throws Exception {
         for (int minute = 0; minute < 24 * 60; minute++) {
             for (int id = 1; id <= members; id++) {
@@ -58,12 +61,12 @@ class FullDiskDayTest {
     }
 
     @Test
-    void a_member_falls_behind_and_is_there_again() throws Exception {
+    void a_member_with_a_full_disk_falls_behind_and_recovers_when_space_is_freed() throws Exception {
         goesOn();
         fillForADay(1, () -> {
             isRefused(1);
             assertThat(cluster.member(2).questions() + cluster.member(3).questions())
-                    .as("how often others read their journals for who can take nothing")
+                    .as("journal reads by the other members on behalf of the member with the full disk")
                     .isZero();
             for (int i = 0; i < 50; i++) {
                 propose(2);
@@ -74,7 +77,7 @@ class FullDiskDayTest {
     }
 
     @Test
-    void a_majority_takes_nothing_and_then_everything() throws Exception {
+    void a_majority_with_full_disks_rejects_commands_and_recovers_when_space_is_freed() throws Exception {
         goesOn();
         fillForADay(2, () -> {
             isRefused(1);

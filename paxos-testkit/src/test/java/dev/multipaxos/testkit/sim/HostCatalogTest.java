@@ -19,7 +19,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** The rules by which groups and simulated hosts come, move and go. */
+/** Tests how groups are created, moved and removed, and how simulated hosts join and retire. */
 class HostCatalogTest {
 
     private record At(long slot, Instant logTime) implements StateMachine.Context {}
@@ -37,7 +37,7 @@ class HostCatalogTest {
                 .number();
     }
 
-    /** The group is on hosts 1, 2 and 3. */
+    /** Bootstraps the hosts and creates group "a" on hosts 1, 2 and 3. */
     private void foundWithAGroup(int hosts) {
         world.found(hosts);
         world.pass(world.elections(1));
@@ -57,7 +57,7 @@ class HostCatalogTest {
     }
 
     @Test
-    void the_id_of_a_removed_group_does_not_return_after_a_snapshot() throws IOException {
+    void the_id_of_a_removed_group_is_not_reused_after_a_snapshot_is_restored() throws IOException {
         CatalogMachine machine = new CatalogMachine(new Catalog());
         machine.apply(AT, announce(1, 7));
         int first = create(machine, "a");
@@ -84,7 +84,7 @@ class HostCatalogTest {
     }
 
     @Test
-    void a_name_is_not_free_while_a_quorum_of_its_group_has_not_heard_of_the_removal() {
+    void a_group_name_stays_reserved_while_a_quorum_of_the_group_is_unaware_of_the_removal() {
         foundWithAGroup(3);
         leadCatalog(1);
         world.host(2).stall("catalog", SteppedHosts.PATIENCE);
@@ -100,7 +100,7 @@ class HostCatalogTest {
     }
 
     @Test
-    void a_deleted_member_does_not_open_again_though_the_catalog_lags_after_a_crash() {
+    void a_deleted_replica_does_not_reopen_when_the_catalog_lags_after_a_crash() {
         foundWithAGroup(3);
         world.awaitRest();
         SteppedHost host = world.host(3);
@@ -113,13 +113,13 @@ class HostCatalogTest {
         host.start();
         world.pass(world.elections(1));
         assertThat(host.runtime().status().opening())
-                .as("groups that the catalog names, and that wait")
+                .as("groups that are listed in the catalog and wait to be opened")
                 .isOne();
 
         world.network.heal();
         world.await(removed);
         world.await(
-                "it is forgotten",
+                "the host drops the removed group",
                 world.elections(8),
                 () -> host.runtime().groups().isEmpty());
     }
@@ -145,7 +145,7 @@ class HostCatalogTest {
     }
 
     @Test
-    void a_group_that_comes_back_is_another_member_with_another_part_of_the_journal() {
+    void a_group_that_returns_to_a_host_gets_a_new_member_id_and_a_new_part_of_the_journal() {
         foundWithAGroup(4);
         HostCalls calls = world.host(1).calls();
         world.await(calls.move("a", 3, 4));
@@ -159,7 +159,7 @@ class HostCatalogTest {
     }
 
     @Test
-    void a_retired_host_and_its_member_stay_until_the_new_one_has_taken_over() {
+    void a_retired_host_keeps_its_replica_until_the_new_replica_has_taken_over() {
         foundWithAGroup(4);
         world.network.filter = (from, to, frame) -> from != 4 || !HostNetwork.isOfGroup(frame);
         CompletableFuture<Integer> retired = world.retire(world.host(1), 3);
@@ -193,7 +193,7 @@ class HostCatalogTest {
     }
 
     @Test
-    void a_host_that_was_away_fetches_a_small_snapshot_of_the_catalog_at_once() {
+    void a_host_that_was_offline_fetches_a_small_catalog_snapshot_without_delay() {
         foundWithAGroup(3);
         world.host(3).kill();
         world.create(Ledger.Kind.SMALL, "b");
@@ -208,24 +208,27 @@ class HostCatalogTest {
     }
 
     @Test
-    void a_dead_host_that_was_to_get_a_group_anew_does_not_hold_up_its_removal() {
+    void a_dead_host_whose_replica_is_being_recreated_does_not_block_the_removal_of_the_group() {
         foundWithAGroup(3);
         world.host(3).kill();
         CompletableFuture<Integer> renewed = world.host(1).calls().move("a", 3, 3);
-        world.await("it moves", SteppedHosts.PATIENCE, () -> world.catalog().moves() == 1);
+        world.await(
+                "the move begins", SteppedHosts.PATIENCE, () -> world.catalog().moves() == 1);
         world.await(world.host(1).calls().remove("a", false));
         world.await(renewed);
     }
 
     @Test
-    void a_dead_founder_is_replaced_though_all_others_have_restarted_since() {
+    void a_dead_initial_host_can_be_replaced_after_all_other_hosts_have_restarted() {
         foundWithAGroup(3);
         world.all().forEach(SteppedHost::kill);
         world.host(1).start();
         world.host(2).start();
         SteppedHost heir = world.join();
         world.await(
-                "it joins", world.elections(12), () -> heir.runtime().catalog().host(4) != null);
+                "the new host joins",
+                world.elections(12),
+                () -> heir.runtime().catalog().host(4) != null);
         world.await(world.retire(heir, 3));
         assertThat(world.await(world.propose(4, "a"))).isEqualTo(2);
     }

@@ -9,13 +9,13 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * Calls, changes of the catalog and faults for simulated hosts. A seed draws which kinds there are. Only one host ever
- * loses data, and then all groups have three members or more, so every group must get over it.
+ * Generates random calls, catalog changes and faults for simulated hosts. The seed selects the kinds. At most one host
+ * loses data, and in that case all groups have at least three members, so every group must recover.
  */
-@SuppressWarnings("FutureReturnValueIgnored") // The witness judges the answers.
+@SuppressWarnings("FutureReturnValueIgnored") // The invariant checker verifies the results.
 final class HostChaos {
 
-    /** What may happen. */
+    /** The kinds of faults and catalog changes. */
     enum Kind {
         KILL,
         POWER_LOSS,
@@ -57,7 +57,7 @@ final class HostChaos {
         this.kinds = kinds;
         this.names = IntStream.range(0, groups).mapToObj(i -> "g" + i).toList();
         this.frail = any(world.all()).id;
-        world.note("there are " + kinds);
+        world.note("enabled kinds: " + kinds);
     }
 
     /** {@return the only host that may lose data} */
@@ -69,7 +69,7 @@ final class HostChaos {
         return all.get(random.nextInt(all.size()));
     }
 
-    /** {@return mostly less than an election time, and up to three seconds} */
+    /** {@return a random duration of up to about three seconds, usually shorter than the election timeout} */
     private long someNanos() {
         return random.nextLong(50_000_000L << random.nextInt(7));
     }
@@ -82,7 +82,7 @@ final class HostChaos {
         });
     }
 
-    /** Creates all groups. Of many only the first ones may be large. */
+    /** Creates all groups. Only the first ten may have large snapshots. */
     void createAll() {
         names.stream().map(name -> create(any(world.up()), name)).toList().forEach(world::await);
     }
@@ -100,7 +100,10 @@ final class HostChaos {
                         replicas);
     }
 
-    /** Lets so many seconds pass. In each of them other groups are called, and the rest can go to rest. */
+    /**
+     * Injects calls and faults for the given time. In each second a different random subset of the groups receives
+     * calls, so that the other groups can become quiescent.
+     */
     void rage(int seconds) {
         int ticksBetweenFaults = 5 << random.nextInt(4);
         for (int second = 0; second < seconds; second++) {
@@ -144,7 +147,7 @@ final class HostChaos {
     }
 
     private void strike(Kind kind, SteppedHost host, int other, String name) {
-        world.note(kind + " at host " + host.id + ", with host " + other + " or " + name);
+        world.note(kind + " at host " + host.id + " (other host " + other + ", group " + name + ")");
         HostNetwork network = world.network;
         switch (kind) {
             case KILL -> host.kill();

@@ -16,13 +16,16 @@ import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Another program takes all free space of a host's disk. The host must keep running, and recover with the space. */
+/**
+ * Another program consumes all free space on a host's disk. The host must keep running, and must recover when space is
+ * freed.
+ */
 class HostFullDiskTest {
 
     private final SteppedHosts world = new SteppedHosts(1);
     private final HostSimulation checks = new HostSimulation(world);
 
-    /** Takes the free space again every second, for longer than the pause between two urgent sweeps. */
+    /** Fills the disk again every second, for longer than the pause between two urgent journal compactions. */
     private void keepFull(SteppedHost host) {
         for (int second = 0; second < 12; second++) {
             host.disk.fill(0);
@@ -54,7 +57,7 @@ class HostFullDiskTest {
     }
 
     @Test
-    void a_sweep_and_small_snapshots_that_do_not_fit_on_a_full_disk_wait_for_room() throws IOException {
+    void compaction_and_small_snapshots_that_do_not_fit_on_a_full_disk_wait_for_free_space() throws IOException {
         SimulatedDisk disk = new SimulatedDisk("disk");
         try (FileStorage files =
                 FileStorage.on(disk, Runnable::run, world.random::nextLong).withSegmentBytes(64 << 10)) {
@@ -82,7 +85,7 @@ class HostFullDiskTest {
             job.idle();
             drain(job);
             assertThat(oldSegments)
-                    .as("the sweep has ended")
+                    .as("the journal compaction has finished")
                     .anyMatch(name -> !disk.list().contains(name));
         }
     }

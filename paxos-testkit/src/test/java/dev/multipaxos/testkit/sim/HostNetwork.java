@@ -19,25 +19,27 @@ import java.util.TreeSet;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** The network between simulated hosts. Each dials the others, and sends over the connection that it has dialled. */
+/**
+ * The network between simulated hosts. Each host connects to the others and sends over its own outbound connections.
+ */
 final class HostNetwork {
 
     private static final long LATENCY_NANOS = 200_000;
 
     private record Way(int from, int to) {}
 
-    /** Says which frames get through. */
+    /** Decides which frames are delivered. */
     interface Filter {
         boolean passes(int from, int to, Bytes frame);
     }
 
-    /** The part of all frames that is lost. */
+    /** The fraction of frames that are lost. */
     double loss;
 
-    /** The part of all frames that is late, and overtaken by others. */
+    /** The fraction of frames that are delayed, and may therefore be reordered. */
     double lateness;
 
-    /** Is asked of each ordinary frame when it is sent. */
+    /** The filter that is applied to each frame, except bulk frames, when it is sent. */
     Filter filter = (from, to, frame) -> true;
 
     private final SteppedHosts world;
@@ -48,7 +50,7 @@ final class HostNetwork {
         this.world = world;
     }
 
-    /** {@return whether a frame is neither a beat nor one of the catalog} */
+    /** {@return whether a frame is neither a host heartbeat nor a frame of the catalog} */
     static boolean isOfGroup(Bytes frame) {
         try {
             return !Beat.isIn(frame) && PeerCodec.address(frame).group() != FoundingRecord.CATALOG;
@@ -57,7 +59,7 @@ final class HostNetwork {
         }
     }
 
-    /** Frames vanish in one direction, and nobody is told. */
+    /** Silently drops all frames in one direction. */
     void cut(int from, int to) {
         cuts.add(new Way(from, to));
     }
@@ -84,7 +86,7 @@ final class HostNetwork {
         lateness = 0;
     }
 
-    /** All connections to a host end, and the others notice it. */
+    /** Closes all connections to a host and notifies the other hosts. */
     void hangUp(int host) {
         for (End end : ends.values()) {
             if (end.links.remove(host) != null) {
@@ -93,7 +95,7 @@ final class HostNetwork {
         }
     }
 
-    /** The transport of one life of a host. */
+    /** The transport of one incarnation of a host. */
     final class End implements Transport {
         private final int id;
         private final Set<Integer> wanted = new TreeSet<>();

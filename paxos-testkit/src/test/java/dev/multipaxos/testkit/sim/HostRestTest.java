@@ -9,7 +9,7 @@ import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** When the groups of simulated hosts rest, what wakes them, and who leads them. */
+/** Tests when the groups of simulated hosts become quiescent, which events wake them, and which host leads them. */
 class HostRestTest {
 
     private final SteppedHosts world = new SteppedHosts(1);
@@ -45,7 +45,7 @@ class HostRestTest {
     }
 
     @Test
-    void a_resting_group_wakes_for_its_timer_even_an_hour_later() {
+    void a_quiescent_group_wakes_for_its_timer_even_an_hour_later() {
         foundWithLongTicks();
         int group = world.create(Ledger.Kind.TIMED, "a");
         for (Duration timer : List.of(Duration.ofSeconds(15), Duration.ofHours(1))) {
@@ -60,7 +60,7 @@ class HostRestTest {
     }
 
     @Test
-    void a_group_that_is_created_while_one_of_its_hosts_is_away_has_timers() {
+    void timers_fire_in_a_group_that_was_created_while_one_of_its_hosts_was_offline() {
         world.found(3);
         world.host(3).kill();
         int group = world.create(Ledger.Kind.TIMED, "a");
@@ -70,7 +70,7 @@ class HostRestTest {
     }
 
     @Test
-    void a_session_that_holds_something_is_renewed_until_its_host_dies() {
+    void a_session_that_the_state_machine_tracks_is_renewed_until_its_host_dies() {
         foundWithLongTicks();
         int group = world.create(Ledger.Kind.HOLDING, "a");
         int follower = world.leader("a") % 3 + 1;
@@ -86,7 +86,7 @@ class HostRestTest {
     }
 
     @Test
-    void any_other_session_lapses_in_silence_and_the_next_call_opens_one() {
+    void an_untracked_session_expires_without_traffic_and_the_next_call_opens_a_new_one() {
         foundWithLongTicks();
         world.create(Ledger.Kind.SMALL, "a");
         world.await(world.propose(1, "a"));
@@ -97,7 +97,7 @@ class HostRestTest {
     }
 
     @Test
-    void leaders_spread_again_after_a_rolling_restart_and_then_stay() {
+    void leaders_are_rebalanced_after_a_rolling_restart_and_then_stay() {
         foundWithLongTicks();
         List<String> names = world.createMany(10);
         for (SteppedHost host : world.all()) {
@@ -116,7 +116,7 @@ class HostRestTest {
     }
 
     @Test
-    void a_preferred_host_gets_its_group_back_once_it_has_been_steady() {
+    void a_preferred_host_regains_leadership_once_it_has_been_stable() {
         foundWithLongTicks();
         world.create(Ledger.Kind.SMALL, "a");
         world.lead(2, "a");
@@ -130,7 +130,7 @@ class HostRestTest {
     }
 
     @Test
-    void one_deaf_host_deposes_nobody_and_keeps_no_group_awake() {
+    void a_follower_host_that_receives_no_frames_causes_no_election_and_keeps_no_group_awake() {
         world.found(3);
         world.create(Ledger.Kind.SMALL, "a");
         world.awaitRest();
@@ -148,7 +148,7 @@ class HostRestTest {
     }
 
     @Test
-    void a_deaf_leader_steps_down_and_is_replaced_without_a_call() {
+    void a_leader_that_receives_no_frames_steps_down_and_is_replaced_without_a_call() {
         world.found(3);
         world.create(Ledger.Kind.SMALL, "a");
         world.awaitRest();
@@ -160,7 +160,7 @@ class HostRestTest {
     }
 
     @Test
-    void the_groups_of_a_killed_host_elect_at_once_and_without_a_call() {
+    void the_groups_of_a_killed_host_elect_new_leaders_promptly_and_without_a_call() {
         world.found(3);
         List<String> names = world.createMany(6);
         world.host(world.leader("g0")).kill();
@@ -169,7 +169,7 @@ class HostRestTest {
     }
 
     @Test
-    void a_resting_member_learns_of_a_choice_though_the_first_claim_was_lost() {
+    void a_quiescent_member_learns_a_chosen_value_although_the_first_leader_announcement_was_lost() {
         world.found(3);
         world.create(Ledger.Kind.TIMED, "a");
         world.awaitRest();
@@ -187,7 +187,7 @@ class HostRestTest {
     }
 
     @Test
-    void a_host_that_is_often_late_is_given_more_time() {
+    void a_host_that_is_often_late_gets_a_longer_timeout() {
         world.found(3);
         world.pass(world.elections(1));
         for (int i = 0; i < 4; i++) {
@@ -200,7 +200,7 @@ class HostRestTest {
     }
 
     @Test
-    void a_host_with_a_full_disk_gives_up_its_resting_groups() {
+    void a_host_with_a_full_disk_gives_up_the_leadership_of_its_quiescent_groups() {
         world.found(3);
         List<String> names = world.createMany(6);
         int full = world.leader("g0");

@@ -9,7 +9,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** What one group does must not harm the others on its simulated host. */
+/** Tests that one group cannot harm the other groups on its simulated host. */
 class HostSharingTest {
 
     private final SteppedHosts world = new SteppedHosts(1);
@@ -19,7 +19,7 @@ class HostSharingTest {
     }
 
     @Test
-    void a_noisy_group_starves_no_other() {
+    void an_overloaded_group_does_not_starve_other_groups() {
         world.limits = world.limits.withPendingCalls(200);
         world.found(3);
         world.createMany(2);
@@ -33,7 +33,7 @@ class HostSharingTest {
     }
 
     @Test
-    void a_slow_state_machine_lets_the_others_take_turns() {
+    void a_slow_state_machine_yields_its_thread_to_other_groups() {
         world.found(3);
         world.createMany(2);
         new HostSimulation(world).checkAllServe();
@@ -49,9 +49,9 @@ class HostSharingTest {
         assertThat(world.await(slowCount)).isLessThan(40);
     }
 
-    /** Time passes within the command, so the steps that are taken meanwhile are those of a second thread. */
+    /** Simulated time passes inside {@code apply}, so all steps during that time act as a second thread. */
     @Test
-    void a_state_machine_that_hangs_gets_no_second_thread_and_holds_up_no_other() {
+    void a_hung_state_machine_is_not_entered_by_a_second_thread_and_blocks_no_other_group() {
         world.found(3);
         world.createMany(2);
         Ledger hanging = world.host(1).ledger("g0");
@@ -68,7 +68,7 @@ class HostSharingTest {
     }
 
     @Test
-    void a_state_machine_that_throws_stops_one_member_and_another_one_leads() {
+    void a_state_machine_that_throws_stops_only_its_replica_and_another_replica_becomes_leader() {
         world.found(3);
         world.createMany(2);
         int leader = world.leader("g0");
@@ -83,7 +83,7 @@ class HostSharingTest {
     }
 
     @Test
-    void beats_leave_in_the_middle_of_a_long_turn() {
+    void host_heartbeats_are_sent_in_the_middle_of_a_long_turn() {
         world.found(3);
         List<String> names = world.createMany(270);
         StringBuilder sent = new StringBuilder();

@@ -18,13 +18,16 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 
-/** One run of simulated hosts: chaos, healing, and what must be true afterwards. */
+/** One run of simulated hosts. It injects faults, heals them, and then checks that all groups recover. */
 final class HostSimulation {
 
     private static final int SECONDS = 8;
     private static final int HEALED_ELECTIONS = 4;
 
-    /** T may have grown eightfold, and whoever fetches a snapshot waits ten seconds for a provider that is silent. */
+    /**
+     * The time limit, in election timeouts, while one host is unavailable. The election timeout may have grown
+     * eightfold, and a node that fetches a snapshot waits ten seconds for a silent sender.
+     */
     private static final int ONE_OUT_ELECTIONS = 60;
 
     private final SteppedHosts world;
@@ -33,7 +36,7 @@ final class HostSimulation {
         this.world = world;
     }
 
-    /** Runs a seed. {@return who has seen it} */
+    /** {@return the invariant checker after a run with the given seed} */
     static HostWitness run(long seed) {
         SteppedHosts world = new SteppedHosts(seed);
         SplittableRandom random = world.random;
@@ -64,9 +67,9 @@ final class HostSimulation {
         return world.witness;
     }
 
-    /** Ends all faults, starts what is down, and restarts the hosts on which a group has stopped. */
+    /** Ends all faults, starts the hosts that are down, and restarts the hosts on which a group has stopped. */
     void heal() {
-        world.note("all is healed");
+        world.note("all faults are healed");
         world.network.heal();
         for (SteppedHost host : world.all()) {
             host.heal();
@@ -90,18 +93,18 @@ final class HostSimulation {
     }
 
     /**
-     * Every group chooses a command in time.
+     * Checks that every group chooses a command in time.
      *
-     * @param asksAtOnce if not, a group is asked only when it has found a leader by itself
+     * @param asksAtOnce if false, a command is proposed only after the group has elected a leader by itself
      */
     void checkAllChoose(boolean asksAtOnce) {
-        checkChoose("every group chooses", group -> true, asksAtOnce, HEALED_ELECTIONS);
+        checkChoose("every group chooses a command", group -> true, asksAtOnce, HEALED_ELECTIONS);
     }
 
-    /** One host stays out, in one way or another. */
+    /** Makes one host unavailable in a random way, and checks that the remaining majorities still choose commands. */
     private void checkMajoritiesChoose(SteppedHost out) {
         int way = out.isUp() ? world.random.nextInt(6) : 0;
-        world.note(out + " stays out in way " + way);
+        world.note(out + " becomes unavailable (variant " + way + ")");
         switch (way) {
             case 0 -> out.kill();
             case 1 -> out.losePower();
@@ -111,7 +114,7 @@ final class HostSimulation {
             default -> out.disk.fill(3 * world.segmentBytes);
         }
         checkChoose(
-                "every majority chooses",
+                "every group with a majority chooses a command",
                 group -> group.founders().size() >= 3 && !group.isMoving(),
                 world.random.nextBoolean(),
                 ONE_OUT_ELECTIONS);
@@ -120,7 +123,7 @@ final class HostSimulation {
     private void checkChoose(String what, Predicate<GroupEntry> must, boolean asksAtOnce, int elections) {
         Set<Integer> waiting = new TreeSet<>();
         groups().forEach(group -> waiting.add(group.id()));
-        Map<List<Integer>, CompletableFuture<?>> calls = new HashMap<>(); // by group and host
+        Map<List<Integer>, CompletableFuture<?>> calls = new HashMap<>(); // The key is (group, host).
         world.await(what, world.elections(elections), () -> {
             Catalog catalog = world.catalog();
             for (int id : List.copyOf(waiting)) {
@@ -145,7 +148,7 @@ final class HostSimulation {
         });
     }
 
-    /** Replaces a host that is lost, and waits until all that the catalog wishes for is done. */
+    /** Replaces any host that has lost its disk, and waits until all changes in the catalog are complete. */
     void settle() {
         for (SteppedHost host : List.copyOf(world.all())) {
             if (host.isGone() && host.disk.isDamaged()) {
@@ -177,22 +180,23 @@ final class HostSimulation {
 
     private void awaitNoCalls() {
         world.await(
-                "all calls end and give their room back",
+                "all calls complete and release their request budget",
                 SteppedHosts.PATIENCE,
                 () -> world.up().stream()
                         .allMatch(host -> host.runtime().status().pendingCalls() == 0));
     }
 
-    /** Without being asked, all members learn everything, all timers fire, and then no group sends anything. */
+    /** Checks that, without any calls, all members catch up, all timers fire, and all groups then stop sending. */
     void checkAllRest() {
-        world.await("all members know everything, and rest in silence", SteppedHosts.PATIENCE, () -> {
-            long frames = world.witness.groupFrames();
-            if (!world.allRest() || !groups().stream().allMatch(this::isKnownToAll)) {
-                return false;
-            }
-            world.pass(world.elections(4));
-            return frames == world.witness.groupFrames();
-        });
+        world.await(
+                "all members have caught up, and all groups are quiescent and silent", SteppedHosts.PATIENCE, () -> {
+                    long frames = world.witness.groupFrames();
+                    if (!world.allRest() || !groups().stream().allMatch(this::isKnownToAll)) {
+                        return false;
+                    }
+                    world.pass(world.elections(4));
+                    return frames == world.witness.groupFrames();
+                });
     }
 
     private boolean isKnownToAll(GroupEntry group) {
@@ -219,7 +223,10 @@ final class HostSimulation {
         awaitNoCalls();
     }
 
-    /** A log is kept for half a minute behind a snapshot that was sent. Only an undamaged one of a group is copied. */
+    /**
+     * {@return whether a snapshot transfer prevents the deletion of old segments} The log after a sent snapshot is kept
+     * for half a minute. Compaction copies such a log only for an ordinary group on a disk without corruption.
+     */
     private static boolean keepsLogInPlace(SteppedHost host) {
         return host.runtime().catalogNode().transfers().lowestNeeded(0) != Long.MAX_VALUE
                 || (host.disk.isDamaged()
@@ -229,7 +236,7 @@ final class HostSimulation {
                                         open != null && open.node().transfers().lowestNeeded(0) != Long.MAX_VALUE));
     }
 
-    /** While one more group writes, every segment that there is now must go. */
+    /** Checks that all current segments are deleted while an additional group keeps writing. */
     private void checkJournalsAreShort() {
         List<SteppedHost> hosts = world.up();
         SteppedHost first = hosts.get(0);
@@ -243,7 +250,7 @@ final class HostSimulation {
         hosts.forEach(host -> old.put(host, host.segments()));
         for (long written = 0; !old.isEmpty(); written += world.segmentBytes) {
             assertThat(written)
-                    .as("segments stay: %s %s", old, world)
+                    .as("old segments are not deleted: %s %s", old, world)
                     .isLessThan(4 * world.retention.snapshotEveryBytes() + 12L * world.segmentBytes);
             world.write(first.id, "busy", 1);
             old.entrySet().removeIf(one -> one.getKey().segments().stream().noneMatch(one.getValue()::contains));

@@ -8,7 +8,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Seeds of whole hosts. {@code -Dhosts.seeds} says how many, and {@code -Dhosts.first} with which to begin. */
+/**
+ * Simulates complete hosts. {@code -Dhosts.seeds} sets the number of seeds, and {@code -Dhosts.first} the first seed.
+ */
 class HostSimulationTest {
 
     private static final long FIRST = Long.getLong("hosts.first", 1);
@@ -19,7 +21,7 @@ class HostSimulationTest {
 
     @ParameterizedTest(name = "seed {0}")
     @MethodSource("seeds")
-    void groups_get_over_the_faults_of_a_seed(long seed) {
+    void groups_recover_from_the_faults_of_a_seed(long seed) {
         try {
             HostSimulation.run(seed);
         } catch (AssertionError | RuntimeException e) {
@@ -28,8 +30,8 @@ class HostSimulationTest {
     }
 
     @Test
-    void a_group_takes_values_again_after_its_disk_was_full_only_between_two_beats() {
-        groups_get_over_the_faults_of_a_seed(771_225_222);
+    void a_group_accepts_values_again_after_its_disk_was_full_only_between_two_heartbeats() {
+        groups_recover_from_the_faults_of_a_seed(771_225_222);
     }
 
     @Test
@@ -39,7 +41,7 @@ class HostSimulationTest {
     }
 
     @Test
-    void each_of_a_thousand_groups_chooses_within_four_election_times_after_the_faults() {
+    void each_of_a_thousand_groups_chooses_a_command_within_four_election_timeouts_after_healing() {
         SteppedHosts world = new SteppedHosts(FIRST);
         world.segmentBytes = 512 << 10;
         world.found(5);

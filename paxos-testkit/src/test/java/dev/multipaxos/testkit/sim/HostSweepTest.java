@@ -18,7 +18,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-/** The journal that the groups of a simulated host share: what a sweep lets go of, and what a start finds. */
+/** Tests compaction and recovery of the journal that the groups of a simulated host share. */
 class HostSweepTest {
 
     private final SteppedHosts world = new SteppedHosts(1);
@@ -33,14 +33,14 @@ class HostSweepTest {
         return world.host(world.leader("g0") % 3 + 1);
     }
 
-    /** Another group writes until no segment of now is left. */
+    /** Writes to another group until all current segments have been deleted. */
     private void sweepAway(SteppedHost host) {
         List<String> old = host.segments();
         world.write(host.id, "g1", 5);
         assertThat(host.segments()).doesNotContainAnyElementsOf(old);
     }
 
-    /** The host has nothing but its own disk to start from. */
+    /** Restarts the host in isolation, so that it can recover only from its own disk. */
     private void restartAlone(SteppedHost host) {
         host.losePower();
         world.network.isolate(host.id);
@@ -49,7 +49,7 @@ class HostSweepTest {
     }
 
     @Test
-    void each_group_has_its_own_votes_after_the_power_has_failed_everywhere() {
+    void each_group_recovers_its_own_votes_after_a_power_loss_on_all_hosts() {
         foundWithGroups(3);
         for (String name : List.of("g0", "g1", "g2")) {
             world.await(world.propose(1, name));
@@ -61,18 +61,20 @@ class HostSweepTest {
     }
 
     @Test
-    void a_resting_group_holds_no_segment_and_keeps_its_state_and_promise() {
+    void a_quiescent_group_does_not_block_compaction_and_keeps_its_state_and_promise() {
         SteppedHost host = foundWithGroups(2);
         world.awaitRest();
         sweepAway(host);
         sweepAway(host);
         restartAlone(host);
         assertThat(host.ledger("g0").count).isEqualTo(3);
-        assertThat(host.files("snapshot-")).as("only the catalog has a file").hasSize(1);
+        assertThat(host.files("snapshot-"))
+                .as("only the catalog has a snapshot file")
+                .hasSize(1);
     }
 
     @Test
-    void a_small_snapshot_counts_only_when_it_is_durable() {
+    void a_small_snapshot_completes_only_when_it_is_durable() {
         SteppedHost host = foundWithGroups(1);
         world.awaitRest();
         host.stall(SteppedHost.STORAGE, world.elections(2));
@@ -101,12 +103,12 @@ class HostSweepTest {
     }
 
     @Test
-    void a_stopped_group_holds_no_segment_and_keeps_its_log() {
+    void a_stopped_group_does_not_block_compaction_and_keeps_its_log() {
         SteppedHost host = foundWithGroups(2);
         world.awaitRest();
         host.ledger("g0").throwsNext = true;
         world.await(world.propose(world.leader("g0"), "g0"));
-        world.await("it stops", world.elections(8), () -> host.open("g0") == null);
+        world.await("the replica stops", world.elections(8), () -> host.open("g0") == null);
         sweepAway(host);
         restartAlone(host);
         assertThat(host.ledger("g0").count).isGreaterThanOrEqualTo(3);
@@ -124,17 +126,17 @@ class HostSweepTest {
     }
 
     @Test
-    void the_files_of_a_removed_group_go_at_whichever_operation_the_power_fails() {
+    void the_files_of_a_removed_group_are_deleted_despite_a_power_loss_at_any_operation() {
         SteppedHost host = foundWithGroups(1);
         SteppedHost other = world.host(host.id % 3 + 1);
         for (int operation = 0; operation < 16; operation++) {
             String files = "snapshot-" + world.create(Ledger.Kind.LARGE, "large") + "-";
-            world.await("it opens", SteppedHosts.PATIENCE, () -> host.open("large") != null);
+            world.await("the group opens", SteppedHosts.PATIENCE, () -> host.open("large") != null);
             while (host.files(files).isEmpty()) {
                 world.write(host.id, "large", 1);
             }
             world.pass(world.elections(1));
-            // Its catalog gets ahead of its disk, so that the next start knows nothing of the group.
+            // The host's catalog advances beyond its disk, so that the next start does not know the group.
             world.await(other.runtime().catalogNode().calls().transferLeadership(other.id, SteppedHosts.PATIENCE));
             host.stall(SteppedHost.STORAGE, world.elections(2));
             host.losePowerIn(operation);
@@ -142,12 +144,14 @@ class HostSweepTest {
             world.pass(world.elections(3));
             checks.heal();
             world.await(
-                    "the files go", world.elections(8), () -> host.files(files).isEmpty());
+                    "the files are deleted",
+                    world.elections(8),
+                    () -> host.files(files).isEmpty());
         }
     }
 
     @Test
-    void logs_that_exceed_the_memory_of_a_start_are_read_a_second_time() throws IOException {
+    void logs_that_exceed_the_replay_memory_limit_are_read_a_second_time() throws IOException {
         world.retention = Retention.defaults();
         world.found(3);
         world.createMany(3);
@@ -162,7 +166,10 @@ class HostSweepTest {
         assertThat(replay(1)).isEqualTo(whole);
     }
 
-    /** {@return the last record of each group, kind and slot} No mark may come before a slot that it covers. */
+    /**
+     * {@return the last record of each group, kind and slot} Also asserts that the record of a chosen prefix is never
+     * replayed before a slot that it covers.
+     */
     private Map<String, Object> replay(long memoryBytes) throws IOException {
         Map<String, Object> last = new TreeMap<>();
         try (FileStorage files = FileStorage.on(world.host(1).disk.copy(), Runnable::run, world.random::nextLong)

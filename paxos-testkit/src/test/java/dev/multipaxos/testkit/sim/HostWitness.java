@@ -28,32 +28,32 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sees what the groups of simulated hosts say, execute and answer. It notes the first violation and does not throw,
- * since a host would take that for the failure of one group.
+ * Checks the invariants of simulated hosts by observing their groups' messages, executed commands and results. It
+ * records the first violation instead of throwing, because a host would treat an exception as the failure of one group.
  */
 final class HostWitness implements PeerFrames {
 
     static final int TIMER = -1;
     static final int SESSION_ENDED = -2;
 
-    /** What a state machine has executed: the number of a command, a timer or the end of a session. */
+    /** An entry of a group's history. {@code what} is a command number, {@link #TIMER} or {@link #SESSION_ENDED}. */
     record Line(long slot, int what, long hash) {}
 
     private record Seat(int group, int member) {}
 
-    /** What a member has bound itself to. */
+    /** The promise and the votes that a member has sent. */
     private static final class Word {
         private Ballot promised = Ballot.ZERO;
         private final TreeMap<Long, Ballot> votes = new TreeMap<>();
     }
 
     private final Map<Integer, List<Line>> histories = new TreeMap<>();
-    private final Map<Integer, Long> seenUpTo = new HashMap<>(); // the last line that a caller knows of, by group
-    private final List<Integer> addressees = new ArrayList<>(); // the group of each command
-    private final Map<Integer, Long> executedAt = new HashMap<>(); // by command
+    private final Map<Integer, Long> seenUpTo = new HashMap<>(); // The last entry seen by any caller, per group.
+    private final List<Integer> addressees = new ArrayList<>(); // The group of each command.
+    private final Map<Integer, Long> executedAt = new HashMap<>(); // The history index of each command.
     private final Set<Integer> refused = new HashSet<>();
     private final Map<Integer, String> names = new HashMap<>();
-    private final Map<String, Integer> endedUpTo = new HashMap<>(); // no group of this name up to this id may serve
+    private final Map<String, Integer> endedUpTo = new HashMap<>(); // Per name, the highest id of a removed group.
     private final Map<Seat, Word> words = new HashMap<>();
     private @Nullable AssertionError violation;
     private long groupFrames;
@@ -83,12 +83,12 @@ final class HostWitness implements PeerFrames {
         return histories.computeIfAbsent(group, none -> new ArrayList<>());
     }
 
-    /** {@return how many frames were sent that are neither beats nor the catalog's} */
+    /** {@return the number of sent frames, excluding host heartbeats and frames of the catalog} */
     long groupFrames() {
         return groupFrames;
     }
 
-    /** {@return how many of them asked for a promise} */
+    /** {@return the number of prepare messages that groups other than the catalog have sent} */
     long prepares() {
         return prepares;
     }
@@ -97,7 +97,7 @@ final class HostWitness implements PeerFrames {
         return acknowledged;
     }
 
-    /** {@return a number that differs between runs that differ} */
+    /** {@return a hash of the run, for comparing runs} */
     long fingerprint() {
         return histories.hashCode() * 31L + groupFrames;
     }
@@ -106,7 +106,7 @@ final class HostWitness implements PeerFrames {
 
     void made(int group, String name) {
         String before = names.put(group, name);
-        check(before == null || before.equals(name), "the id %d is given to a second group, %s", group, name);
+        check(before == null || before.equals(name), "id %d is reused for a second group, %s", group, name);
         ended(name, group - 1);
     }
 
@@ -122,10 +122,10 @@ final class HostWitness implements PeerFrames {
             return;
         }
         history.add(line);
-        check(index == history.size(), "group %d skips to line %d", group, index);
+        check(index == history.size(), "group %d skips to history entry %d", group, index);
         int command = line.what();
         if (command >= 0) {
-            check(addressees.get(command) == group, "group %d executes a command of another", group);
+            check(addressees.get(command) == group, "group %d executes a command of another group", group);
             check(executedAt.put(command, index) == null, "group %d executes command %d twice", group, command);
             check(!refused.contains(command), "group %d executes command %d, which was refused", group, command);
         }
@@ -141,10 +141,14 @@ final class HostWitness implements PeerFrames {
                 .whenComplete((index, failure) -> {
                     if (failure == null) {
                         acknowledged++;
-                        check(index.equals(executedAt.get(command)), "command %d has a wrong answer", command);
+                        check(index.equals(executedAt.get(command)), "command %d returned a wrong result", command);
                     } else if (failure.getCause() instanceof PaxosException known && !known.mayHaveBeenApplied()) {
                         refused.add(command);
-                        check(!executedAt.containsKey(command), "command %d was executed, but: %s", command, known);
+                        check(
+                                !executedAt.containsKey(command),
+                                "command %d was executed but failed with %s",
+                                command,
+                                known);
                     }
                 });
     }
@@ -155,14 +159,17 @@ final class HostWitness implements PeerFrames {
         return answered(ledger.group, 0, at.node().calls().read(linearizable, context -> ledger.count, deadline));
     }
 
-    /** The history is one sequence, so a call is linearizable if it comes behind all that was known when it began. */
+    /**
+     * Checks a call for linearizability. The history is a single sequence, so the call must be ordered after all
+     * entries that any caller had seen when it began.
+     */
     private CompletableFuture<Long> answered(int group, int adds, CompletableFuture<Long> call) {
         long least = seenUpTo.getOrDefault(group, 0L) + adds;
         boolean hasEnded = group <= endedUpTo.getOrDefault(names.get(group), 0);
         return call.whenComplete((index, failure) -> {
             if (failure == null) {
                 check(!hasEnded, "group %d serves after it was removed", group);
-                check(index >= least, "group %d answers with line %d, and not %d or later", group, index, least);
+                check(index >= least, "group %d returns history entry %d; expected %d or later", group, index, least);
                 seenUpTo.merge(group, index, Math::max);
             }
         });
@@ -176,7 +183,7 @@ final class HostWitness implements PeerFrames {
                 PeerCodec.decode(frame, this);
             }
         } catch (WireException e) {
-            failed("a frame cannot be read", e);
+            failed("a frame cannot be decoded", e);
         }
     }
 
@@ -207,7 +214,10 @@ final class HostWitness implements PeerFrames {
         return word;
     }
 
-    /** A member has opened. It must know all that it has ever said, or know that damage has taken it. */
+    /**
+     * Checks a member that has just opened. It must remember every promise and vote that it has sent, unless it has
+     * marked the slot of a vote as lost to corruption.
+     */
     void opened(int group, Replica replica) {
         Seat seat = new Seat(group, replica.self());
         Word word = words.getOrDefault(seat, new Word());

@@ -42,15 +42,15 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One history of ranges on whole simulated hosts, under the faults of {@link HostChaos}. A call goes to a host of its
- * group as the application there would make it, so {@code HostClient} is not simulated.
+ * Runs one history of range transactions on complete simulated hosts, under the faults of {@link HostChaos}. Each call
+ * is made directly on a host of its group, as by an embedded application, so {@code HostClient} is not simulated.
  */
 final class HostedRanges implements World {
 
     private static final int SECONDS = 8;
     private static final Duration DEADLINE = Duration.ofSeconds(3);
 
-    /** Ranges split by their size within a history, and those that were not asked for merge again. */
+    /** Makes ranges split by size during a history. Splits that were not requested explicitly are merged again. */
     private static final Policy POLICY = new Policy(8 << 10, Long.MAX_VALUE, Duration.ofDays(1), Duration.ofSeconds(2));
 
     private final SteppedHosts world;
@@ -59,7 +59,7 @@ final class HostedRanges implements World {
     private final Judge judge;
     private final GroupType<StateMachine<Request, Answer>, Request, Answer> directoryType;
     private final GroupType<StateMachine<Request, Answer>, Request, Answer> rangeType;
-    private final Set<HostRuntime> kept = new HashSet<>(); // the lives that have their upkeep
+    private final Set<HostRuntime> kept = new HashSet<>(); // The incarnations that already run range maintenance.
     private boolean isOver;
 
     private HostedRanges(long seed) {
@@ -78,7 +78,7 @@ final class HostedRanges implements World {
         world.segmentBytes = 256 << 10;
     }
 
-    /** Runs a seed. {@return who has seen it} */
+    /** {@return the checker after a run with the given seed} */
     static Judge run(long seed) {
         HostedRanges ranges = new HostedRanges(seed);
         ranges.run();
@@ -89,7 +89,7 @@ final class HostedRanges implements World {
         world.found(random.nextInt(3, 6));
         keepUp();
         await(
-                "there is a directory",
+                "the directory has a leader",
                 SteppedHosts.PATIENCE,
                 () -> world.leader(GroupNames.of(GroupNames.DIRECTORY)) != 0);
         Scene scene = new Scene(this, judge, boundMicros, 100_000_000, DEADLINE);
@@ -109,7 +109,7 @@ final class HostedRanges implements World {
 
         HostSimulation simulation = new HostSimulation(world);
         simulation.heal();
-        await("the clients end", SteppedHosts.PATIENCE, scene::haveClientsEnded);
+        await("the clients finish", SteppedHosts.PATIENCE, scene::haveClientsEnded);
         simulation.settle();
         scene.checkEnd(SteppedHosts.PATIENCE);
     }
@@ -145,7 +145,7 @@ final class HostedRanges implements World {
         });
     }
 
-    // ---- upkeep
+    // ---- range maintenance
 
     private void keepUp() {
         for (SteppedHost host : world.up()) {
@@ -158,7 +158,10 @@ final class HostedRanges implements World {
         later(world.timing.tick().toNanos(), this::keepUp);
     }
 
-    /** The upkeep of a host dies within a tick of it, and may have sent something meanwhile. */
+    /**
+     * Runs a host's range maintenance. It stops within one tick of the host's crash, and may still send requests until
+     * then.
+     */
     private void watch(SteppedHost host, HostRuntime life, Mortal process, Upkeep upkeep, long dueNanos) {
         if (!host.isUp() || !host.runtime().equals(life)) {
             process.dieAfter(0);
@@ -217,7 +220,10 @@ final class HostedRanges implements World {
                         open.node().calls().read(freshness, at -> open.machine().query(query), left));
     }
 
-    /** Only a host that says that there is no such group is believed; one that names other hosts has refused. */
+    /**
+     * Sends a call to a host. Only a response that the group does not exist is passed on as such. A response that names
+     * other hosts becomes an {@code Unavailable} failure.
+     */
     private CompletableFuture<Answer> call(
             int group,
             boolean wantsLeader,
@@ -292,7 +298,7 @@ final class HostedRanges implements World {
         return random;
     }
 
-    /** A range that tells the judge what it executes. */
+    /** A range that reports each executed command to the checker. */
     private final class Watched implements StateMachine<Request, Answer> {
         private final RangeMachine range;
 

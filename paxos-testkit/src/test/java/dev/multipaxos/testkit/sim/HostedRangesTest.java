@@ -7,7 +7,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Ranges on whole hosts. {@code -Dhosted.seeds} says how many seeds, and {@code -Dhosted.first} the first. */
+/**
+ * Simulates ranges on complete hosts. {@code -Dhosted.seeds} sets the number of seeds, and {@code -Dhosted.first} the
+ * first seed.
+ */
 class HostedRangesTest {
 
     private static final long FIRST = Long.getLong("hosted.first", 1);
@@ -18,7 +21,7 @@ class HostedRangesTest {
 
     @ParameterizedTest(name = "seed {0}")
     @MethodSource("seeds")
-    void transactions_keep_their_promises_under_the_faults_of_a_seed(long seed) {
+    void transactions_keep_their_guarantees_under_the_faults_of_a_seed(long seed) {
         try {
             HostedRanges.run(seed);
         } catch (AssertionError | RuntimeException e) {

@@ -5,7 +5,7 @@ import static dev.multipaxos.testkit.sim.Mutant.runtime;
 
 import java.util.List;
 
-/** Bugs that take something and do not give all of it back: nothing goes wrong until there is no more. */
+/** Resource leaks. They have no visible effect until the resource is exhausted. */
 final class LeakMutants {
 
     private LeakMutants() {}
@@ -16,109 +16,112 @@ final class LeakMutants {
                 runtime(
                         "calls/ClientOutcomes",
                         "CLIENT_NEVER_FORGOTTEN",
-                        "a client that has gone stays in the table of those who wait for results",
+                        "a disconnected client stays in the table of clients that wait for results",
                         "byId.remove(connection)",
                         "byId.get(connection)"),
                 runtime(
                         "calls/Batcher",
                         "BATCHED_BYTES_NOT_GIVEN_BACK",
-                        "a command from elsewhere keeps a byte of the room when it is proposed",
+                        "a command from another node or a client leaks one byte of the request budget when"
+                                + " it is proposed",
                         "room.leave(chunk.count(), chunk.bytes());\n            origin.proposed",
                         "room.leave(chunk.count(), chunk.bytes() - 1);\n            origin.proposed"),
                 runtime(
                         "calls/ClientQueries",
                         "QUERY_KEEPS_A_BYTE",
-                        "a client's query keeps a byte of the room when it ends",
+                        "a client's query leaks one byte of the request budget",
                         "taken.leave(1, bytes);",
                         "taken.leave(1, bytes - 1);"),
                 runtime(
                         "calls/Forwarder",
                         "REFUSED_FORWARD_KEEPS_ITS_ROOM",
-                        "commands that come when this node does not lead keep their room",
+                        "commands that are forwarded to a node that does not lead never release their"
+                                + " request budget",
                         "leads ? size - pieces.bytes() : size",
                         "leads ? size - pieces.bytes() : 0"),
                 runtime(
                         "calls/ClientService",
                         "CLOSED_CLIENT_KEPT",
-                        "a client that has gone stays in the table of clients",
+                        "a disconnected client stays in the table of clients",
                         "clients.remove(connection);",
                         "clients.get(connection);"),
                 runtime(
                         "calls/Call",
                         "ANSWERED_CALL_KEEPS_A_BYTE",
-                        "a call that was answered keeps a byte of the room",
+                        "a successful call leaks one byte of the request budget",
                         "tell(T answer) {\n        room.leave(1, bytes);",
                         "tell(T answer) {\n        room.leave(1, bytes - 1);"),
                 runtime(
                         "calls/Call",
                         "FAILED_CALL_KEEPS_ITS_ROOM",
-                        "a call that has failed keeps its room",
+                        "a failed call never releases its request budget",
                         "tellFailure(Throwable cause) {\n        room.leave(1, bytes);",
                         "tellFailure(Throwable cause) {"),
                 runtime(
                         "calls/PendingReads",
                         "ANSWERED_QUESTION_KEPT",
-                        "a leader keeps the question for a read that it has answered",
+                        "a read index request is kept after it has been answered",
                         "asked.remove(token);\n        if (question != null) {\n            answered(question",
                         "asked.get(token);\n        if (question != null) {\n            answered(question"),
                 runtime(
                         "calls/PendingReads",
                         "REFUSED_QUESTION_KEPT",
-                        "a question that was refused is kept",
+                        "a read index request is kept after it has been rejected",
                         "asked.remove(token);\n        if (question != null) {\n            waiting",
                         "asked.get(token);\n        if (question != null) {\n            waiting"),
                 runtime(
                         "calls/Batcher",
                         "WAITING_BYTES_CREEP",
-                        "a batch takes away a byte less than waited",
+                        "the count of waiting bytes falls by one byte too few when commands enter a batch",
                         "waitingBytes -= next.bytes();",
                         "waitingBytes -= next.bytes() - 1;"),
                 runtime(
                         "calls/Forwarded",
                         "FORWARDED_BYTES_CREEP",
-                        "a call that was forwarded gives back a byte less than it took",
+                        "a forwarded call releases one byte less than it acquired",
                         "bytes -= gone ? call.payload().length() : 0;",
                         "bytes -= gone ? call.payload().length() - 1 : 0;"),
                 runtime(
                         "calls/ClientOutcomes",
                         "CLOSED_SESSION_STILL_WATCHED",
-                        "who waits for the results of a session is remembered when it has ended",
+                        "the subscription to a session's results is kept after the session has ended",
                         "bySession.remove(session);\n            connection",
                         "connection"),
                 runtime(
                         "execution/Applier",
                         "APPLY_BACKLOG_CREEPS",
-                        "an executed slot gives back less than it took of what may wait for the state machine",
+                        "an executed slot releases less of the apply backlog than it acquired",
                         "-(value.bytes() + SLOT_OVERHEAD_BYTES)",
                         "-value.bytes()"),
                 runtime(
                         "loop/Room",
                         "REFUSED_CALL_IS_COUNTED",
-                        "a call for which there is no room is counted all the same",
+                        "a call that is rejected for overload still counts against the request budget",
                         "count.addAndGet(-calls);\n            return",
                         "return"),
                 runtime(
                         "calls/Forwarder",
                         "FORWARD_STAYS_FULL",
-                        "what was sent on to the leader still counts for the next frame",
+                        "bytes that were already forwarded to the leader still count towards the next frame",
                         "calls.clear();\n        bytes = 0;",
                         "calls.clear();"),
                 runtime(
                         "calls/PendingReads",
                         "LEASED_READS_KEPT",
-                        "reads that were answered by lease are answered again and again",
+                        "reads that were served under a lease stay queued and are served repeatedly",
                         "waiting.addAll(leased);\n        }\n        leased.clear();",
                         "waiting.addAll(leased);\n        }"),
                 core(
                         "Proposer",
                         "BYTES_IN_FLIGHT_CREEP",
-                        "a chosen slot gives back a byte less than it took",
+                        "a chosen slot releases one byte less than it acquired",
                         "bytesInFlight -= log.value(slot).bytes();",
                         "bytesInFlight -= log.value(slot).bytes() - 1;"),
                 runtime(
                                 "snapshot/SnapshotSender",
                                 "RECEIVER_NEVER_GIVEN_UP",
-                                "who has got a whole snapshot is served for ever, and holds the log",
+                                "a completed snapshot transfer never times out, so it prevents log"
+                                        + " truncation permanently",
                                 silent,
                                 silent + " && !sending.over")
                         .foundBy(

@@ -5,7 +5,9 @@ import static dev.multipaxos.testkit.sim.Mutant.runtime;
 
 import java.util.List;
 
-/** Bugs in leases: each lets another node lead while one is relied on, or relies on what does not say enough. */
+/**
+ * Bugs in leases. Each either lets another node lead during a lease, or relies on a lease without sufficient grounds.
+ */
 final class LeaseMutants {
 
     private LeaseMutants() {}
@@ -15,33 +17,34 @@ final class LeaseMutants {
                 core(
                         "Lease",
                         "LEASE_COUNTED_FROM_RECEIPT",
-                        "a leader counts a lease from when it was granted, not from when it asked",
+                        "a leader measures a lease from the receipt of the grant instead of from its" + " request",
                         "askedAt.raise(members.seatOf(from), askedNanos);",
                         "askedAt.raise(members.seatOf(from), now);"),
                 core(
                                 "Lease",
                                 "LEASE_WITHOUT_DRIFT",
-                                "a leader relies on a lease for its whole length, though its clock may be the slower one",
+                                "a leader uses a lease for its full duration, without a margin for clock" + " drift",
                                 "oldest + parameters.leaseUseNanos();",
                                 "oldest + parameters.leaseNanos();")
                         .foundBy("core.LeaseTest.a_leader_counts_a_lease_from_when_it_asked_for_it"),
                 core(
                                 "Lease",
                                 "LEASE_OF_THE_LATEST",
-                                "a leader counts a lease from the latest grant, not from the oldest that it needs",
+                                "a leader measures a lease from the latest grant instead of from the oldest"
+                                        + " grant that it needs",
                                 "oldest = askedAt.of(latest);",
                                 "")
                         .foundBy("core.LeaseTest.of_five_the_older_of_the_two_latest_grants_counts"),
                 core(
                         "Lease",
                         "LEASE_NOT_AWAITED",
-                        "a member promises to others while a lease that it granted lasts",
+                        "a member sends a promise to another candidate before a lease that it granted has" + " expired",
                         "return now < awaitedUntil || isGrantedToAnother(candidate);",
                         "return now < awaitedUntil;"),
                 core(
                                 "Lease",
                                 "LEASE_GRANTED_TWICE",
-                                "a member grants a lease to another leader while an earlier one lasts, and forgets that one",
+                                "a member grants a lease to a second leader before the first lease has" + " expired",
                                 "if (nanos > grantMax || isGrantedToAnother(leader.node())) {",
                                 "if (nanos > grantMax) {")
                         .foundBy(
@@ -49,20 +52,21 @@ final class LeaseMutants {
                 core(
                                 "Campaign",
                                 "LEASE_GRANTER_CAMPAIGNS",
-                                "a member that granted a lease campaigns while it lasts",
+                                "a member campaigns before a lease that it granted has expired",
                                 "if (lease.bars(self)) {",
                                 "if (false) {")
                         .foundBy("core.LeaseTest.who_granted_a_lease_does_not_campaign_until_it_ends"),
                 core(
                         "Lease",
                         "LEASE_FORGOTTEN",
-                        "a member that was started again does not wait for what it may have granted",
+                        "a restarted member does not wait for the leases that it may have granted before"
+                                + " the restart",
                         "return now < awaitedUntil || isGrantedToAnother(candidate);",
                         "return isGrantedToAnother(candidate);"),
                 runtime(
                                 "journal/Standing",
                                 "LEASE_LIMIT_TRIMMED_AWAY",
-                                "a journal that is trimmed no longer says that leases were granted",
+                                "journal truncation loses the record that leases were granted",
                                 "notes.add(new LeaseLimit(leaseNanosMax));",
                                 "")
                         .foundBy(
@@ -70,7 +74,8 @@ final class LeaseMutants {
                 runtime(
                                 "loop/LeaseClock",
                                 "LEASE_LIMIT_LOWERED_EARLY",
-                                "a journal says that leases are shorter while longer ones last",
+                                "the journal records a shorter lease duration before the longer leases have"
+                                        + " expired",
                                 "if (noted || (awaited == 0 && grantNanos == 0) || now < awaited) {",
                                 "if (noted || (awaited == 0 && grantNanos == 0)) {")
                         .foundBy(
@@ -78,7 +83,8 @@ final class LeaseMutants {
                 runtime(
                                 "loop/LeaseClock",
                                 "LEASE_LIMIT_IGNORED",
-                                "a start waits as long as its configuration says, not as long as its journal does",
+                                "a restarted member waits for the configured lease duration instead of the"
+                                        + " one in its journal",
                                 "awaited = Math.max(grantNanos, recordedNanos);",
                                 "awaited = grantNanos;")
                         .foundBy(
@@ -86,28 +92,32 @@ final class LeaseMutants {
                 core(
                                 "Lease",
                                 "RELEASE_OF_ANOTHER_BALLOT",
-                                "a leader that hands over ends what its node was granted at a later ballot, too",
+                                "a leadership transfer also releases a lease that was granted to a later"
+                                        + " ballot of the same node",
                                 "if (given.equals(grantedTo)) {",
                                 "if (given.node() == grantedTo.node()) {")
                         .foundBy("core.HandingOverTest.what_was_granted_to_a_later_ballot_of_the_same_node_stays"),
                 core(
                                 "Lease",
                                 "LATE_QUESTION_AGES_A_GRANT",
-                                "a late heartbeat of an earlier ballot makes a grant one to that ballot, which may be released",
+                                "a late heartbeat moves a grant back to an earlier ballot, whose lease may"
+                                        + " then be released",
                                 "leader.node() == grantedTo.node() ? grantedTo.max(leader) : leader;",
                                 "leader;")
                         .foundBy("core.HandingOverTest.a_late_question_for_a_lease_does_not_make_a_grant_an_older_one"),
                 core(
                                 "Campaign",
                                 "PROPOSES_AFTER_TAKE_OVER",
-                                "a leader that has handed over goes on at its ballot, and reads by its lease",
+                                "a leader keeps its ballot and serves lease reads after it has transferred"
+                                        + " leadership",
                                 "Ballot givenUp = proposer.ballot();\n            stepDown(effects);",
                                 "Ballot givenUp = proposer.ballot();\n            handingOver.abandon();")
                         .foundBy("core.HandingOverTest.another_member_leads_at_once_though_leases_last"),
                 core(
                         "Replica",
                         "LEASE_WITHOUT_RECOVERY",
-                        "a new leader answers by its lease before it knows what was acknowledged before it led",
+                        "a new leader serves lease reads before it has recovered the writes that earlier"
+                                + " leaders acknowledged",
                         "return isLeader() && proposer.isRecovered() && !isHandingOver()",
                         "return isLeader() && !isHandingOver()"));
     }

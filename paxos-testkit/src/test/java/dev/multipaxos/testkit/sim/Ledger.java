@@ -18,18 +18,21 @@ import java.util.Map;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** The state machine of simulated groups. It counts and hashes what it executes, and shows all to the witness. */
+/**
+ * The state machine of simulated groups. It counts and hashes the commands and events that it executes, and reports
+ * each of them to the invariant checker.
+ */
 class Ledger implements StateMachine<Long, Long> {
 
     /** The types of groups. */
     enum Kind {
         SMALL,
         TIMED,
-        /** Its snapshots are files, but for the first few. */
+        /** A group whose snapshots are large enough to be separate files, except for the first few. */
         LARGE,
-        /** It implements {@code sessionEnded}. */
+        /** A group whose state machine implements {@code sessionEnded}. */
         HOLDING,
-        /** It has a store of its own. */
+        /** A group whose state machine has its own durable store. */
         STORED
     }
 
@@ -53,7 +56,7 @@ class Ledger implements StateMachine<Long, Long> {
     final int group;
     long count;
     long hash;
-    long timerMillis; // 0 if none is set
+    long timerMillis; // Zero if no timer is set.
     boolean throwsNext;
     boolean writesTooLittle;
     Runnable whileApplying = () -> {};
@@ -67,7 +70,7 @@ class Ledger implements StateMachine<Long, Long> {
         this.isLarge = isLarge;
     }
 
-    /** {@return a command with a number, which sets a timer unless that is zero} */
+    /** {@return a command with the given number, which also sets a timer unless {@code timer} is zero} */
     static long command(int number, Duration timer) {
         return timer.toMillis() << 32 | number;
     }
@@ -111,12 +114,12 @@ class Ledger implements StateMachine<Long, Long> {
         witness.check(group == 0 || of == group, "group %d is given a snapshot of group %d", group, of);
     }
 
-    /** What a state machine throws that was told to. */
+    /** The exception that {@code apply} throws when {@code throwsNext} is set. */
     static final class Thrown extends RuntimeException {
         private static final long serialVersionUID = 1;
     }
 
-    /** One with a timer. */
+    /** A ledger with a timer. */
     static final class Timed extends Ledger {
         Timed(HostWitness witness, int group) {
             super(witness, group, false);
@@ -142,7 +145,7 @@ class Ledger implements StateMachine<Long, Long> {
         }
     }
 
-    /** One whose sessions hold something. */
+    /** A ledger that records the end of each session. */
     static final class Holding extends Ledger {
         Holding(HostWitness witness, int group) {
             super(witness, group, false);
@@ -154,12 +157,12 @@ class Ledger implements StateMachine<Long, Long> {
         }
     }
 
-    /** What a store holds durably. */
+    /** The durable contents of a store. */
     record Commit(long slot, long count, long hash, long timerMillis, Map<Bytes, Bytes> entries) {
         static final Commit NONE = new Commit(0, 0, 0, 0, Map.of());
     }
 
-    /** One with a store, which makes every third slot durable. */
+    /** A ledger with its own store, which commits at every third slot. */
     static final class Stored extends Ledger implements DurableStateMachine<Long, Long> {
         private final Map<Bytes, Bytes> entries = new LinkedHashMap<>();
         private final Consumer<Commit> store;

@@ -8,8 +8,8 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 /**
- * The library as it is, loaded in the way in which it lets its parts be seen. {@link LeakMutants} show what is found
- * there.
+ * Runs the leak check on the unmodified library, which is loaded outside its module so that the check can read private
+ * fields. {@link LeakMutants} lists leaks that the check must detect.
  */
 class LeftoversTest {
 
@@ -18,7 +18,7 @@ class LeftoversTest {
     private static final long EVENTS = 3_000;
 
     @Test
-    void a_node_with_nothing_to_do_holds_nothing() {
+    void an_idle_simulated_node_has_released_all_resources() {
         LongFunction<@Nullable String> library = new MutantLoader(Map.of()).seeds(EVENTS);
         for (long seed = FIRST; seed < FIRST + SEEDS; seed++) {
             assertThat(library.apply(seed)).as("seed %d", seed).isNull();
@@ -26,7 +26,7 @@ class LeftoversTest {
     }
 
     @Test
-    void whole_nodes_and_clients_hold_nothing_either() {
+    void idle_real_nodes_and_clients_have_released_all_resources() {
         assertThat(new MutantLoader(Map.of())
                         .test("testkit.QuietService.everything_is_given_back")
                         .apply(1))

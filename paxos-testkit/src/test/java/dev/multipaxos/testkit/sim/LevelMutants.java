@@ -4,7 +4,7 @@ import static dev.multipaxos.testkit.sim.Mutant.runtime;
 
 import java.util.List;
 
-/** Bugs in what the log says that all members can read. */
+/** Bugs in the agreement on the feature levels that all members support. */
 final class LevelMutants {
 
     private LevelMutants() {}
@@ -14,7 +14,7 @@ final class LevelMutants {
                 runtime(
                                 "peer/Raising",
                                 "RAISED_WITHOUT_ASKING",
-                                "a leader takes what it can read itself for what all members can",
+                                "a leader assumes that all members support its own feature levels",
                                 "common = common.common(theirs);",
                                 "")
                         .foundBy(
@@ -22,26 +22,28 @@ final class LevelMutants {
                 runtime(
                         "execution/Execution",
                         "VERSION_NOT_IN_SNAPSHOT",
-                        "a snapshot does not say what all members can read",
+                        "a snapshot does not record the agreed feature levels",
                         "levels.now(),\n                members.changed()",
                         "Levels.NONE,\n                members.changed()"),
                 runtime(
                         "execution/AgreedLevels",
                         "VERSION_OF_ITS_OWN",
-                        "a command is executed at the version of the member, not at that of the log",
+                        "a command is executed at the member's own version instead of the version agreed in"
+                                + " the log",
                         "        return agreed;\n",
                         "        return own;\n"),
                 runtime(
                                 "execution/AgreedLevels",
                                 "LEVELS_FALL",
-                                "of two leaders that raise the levels the last counts, not the one that has raised more",
+                                "when two leaders raise the feature levels, the later levels win even if"
+                                        + " they are lower",
                                 "agreed = agreed.raisedTo(levels);",
                                 "agreed = levels;")
                         .foundBy("runtime.execution.AgreedLevelsTest.what_was_once_said_stays"),
                 runtime(
                                 "peer/Handshake",
                                 "WHO_CANNOT_READ_IS_LET_IN",
-                                "a member is let in that cannot read what is in the log",
+                                "a member is admitted although it does not support the feature levels of" + " the log",
                                 "return member.levels().covers(required)",
                                 "return member.levels().level() >= 0")
                         .foundBy(

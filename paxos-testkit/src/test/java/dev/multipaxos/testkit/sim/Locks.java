@@ -15,8 +15,8 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Some locks that belong to sessions: each ends when its time is over, or with the session. A command is the lock, and
- * for how long.
+ * A workload of locks that belong to sessions. A lock is released when it expires or when its session ends. A command
+ * encodes the number of a lock and a duration.
  */
 final class Locks implements Workload<Long, Long> {
 
@@ -24,8 +24,8 @@ final class Locks implements Workload<Long, Long> {
 
     private record Held(long session, Instant until) {}
 
-    private long timers; // that have fired, anywhere
-    private long ended; // locks that have ended with their session, anywhere
+    private long timers; // The timers that have fired, summed over all nodes.
+    private long ended; // The session ends that released locks, summed over all nodes.
 
     long timers() {
         return timers;
@@ -39,14 +39,14 @@ final class Locks implements Workload<Long, Long> {
         private final TreeMap<Integer, Held> held = new TreeMap<>();
         private long given;
 
-        /** Answers how many locks were given up to now; less than none if this one is taken. */
+        /** Returns the number of locks granted so far, or a negative number if the requested lock is already held. */
         @Override
         public Long apply(Context at, Long command) {
             int lock = (int) (command % LOCKS);
             if (held.containsKey(lock)) {
                 return -1 - given;
             }
-            if (at.session() != 0) { // else nobody would take it back
+            if (at.session() != 0) { // A lock is granted only to a session, whose end releases it.
                 held.put(lock, new Held(at.session(), at.logTime().plusMillis(command / LOCKS)));
                 given++;
             }
@@ -116,7 +116,7 @@ final class Locks implements Workload<Long, Long> {
 
     @Override
     public Long command(SplittableRandom random) {
-        return random.nextLong(1L << random.nextInt(4, 20)); // up to two minutes
+        return random.nextLong(1L << random.nextInt(4, 20)); // The duration is less than two minutes.
     }
 
     @Override

@@ -4,7 +4,7 @@ import static dev.multipaxos.testkit.sim.Mutant.netty;
 
 import java.util.List;
 
-/** Bugs in the client and the transport that users run; the simulation has others in their place. */
+/** Bugs in the production client and transport, which the simulation replaces with its own. */
 final class NettyMutants {
 
     private static final String FAULTY_NETWORK =
@@ -24,14 +24,15 @@ final class NettyMutants {
                 netty(
                                 "CommandCalls",
                                 "RESENT_UNDER_ANOTHER_NUMBER",
-                                "what a client sends again after a lost connection gets a new number",
+                                "a command that a client resends after a lost connection gets a new"
+                                        + " sequence number",
                                 "call.lost();\n            resend = true;\n        });\n    }\n\n    /** Nobody",
                                 "session.remove(call);\n            waiting.add(call);\n        });\n    }\n\n    /** Nobody")
                         .foundBy(FAULTY_NETWORK),
                 netty(
                                 "ClientRuntime",
                                 "SENT_ONCE_IS_NEVER_SENT",
-                                "a command that was sent once counts as not executed when its deadline has passed",
+                                "a command that was sent once is reported as not executed when it times out",
                                 "call.submissions() > 0) {\n            call.fail(new PaxosException.OutcomeUnknown(\"no answer",
                                 "call.submissions() > 1) {\n            call.fail(new PaxosException.OutcomeUnknown(\"no answer")
                         .foundBy(FAULTY_NETWORK));

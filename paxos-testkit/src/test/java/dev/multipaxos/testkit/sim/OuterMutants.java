@@ -6,42 +6,44 @@ import static dev.multipaxos.testkit.sim.Mutant.wire;
 
 import java.util.List;
 
-/** Bugs around the core: in the gate, the codecs and the storage. */
+/**
+ * Bugs outside the core: in the gate that holds messages until their records are durable, the codecs and the storage.
+ */
 final class OuterMutants {
 
     private OuterMutants() {}
 
-    /** What leaves before it may. */
+    /** Bugs that send a message before its record is durable. */
     static List<Mutant> gate() {
         String binding = "message instanceof Message.Binding && waits";
         return List.of(
                 runtime(
                         "loop/Driver",
                         "GATE_LETS_PROMISES_THROUGH",
-                        "a promise does not wait for the disk",
+                        "a promise is sent before it is durable",
                         binding,
                         binding + " && !(message instanceof Message.Promise)"),
                 runtime(
                         "loop/Driver",
                         "GATE_LETS_PREPARES_THROUGH",
-                        "a ballot is used before the disk has it",
+                        "a prepare is sent before its ballot is durable",
                         binding,
                         binding + " && !(message instanceof Message.Prepare)"),
                 runtime(
                         "loop/Driver",
                         "GATE_LETS_OWN_VOTES_THROUGH",
-                        "what a node says to itself does not wait for the disk",
+                        "a node's messages to itself are delivered before their records are durable",
                         binding,
                         binding + " && to != self"),
                 runtime(
                         "loop/Driver",
                         "GATE_OPENS_ONE_RECORD_EARLY",
-                        "what waits for a record leaves with the one before",
+                        "a message is sent as soon as the record before its own is durable",
                         "parked.getFirst().ticket() <= durable",
                         "parked.getFirst().ticket() <= durable + 1"));
     }
 
-    /** What arrives, or is read back, is not what was written. */
+    /** Bugs in which a decoded message or record differs from the encoded one. */
     static List<Mutant> codecs() {
         return List.of(
                 wire(
@@ -59,81 +61,81 @@ final class OuterMutants {
                 wire(
                         "MessageWriter",
                         "CHOICE_TOLD_AS_VOTE",
-                        "that an entry of a promise is chosen is lost on the way",
+                        "the chosen flag of a promise's entry is lost when it is encoded",
                         ".setChosen(entry.chosen())",
                         ".setChosen(false)"),
                 wire(
                         "MessageWriter",
                         "COVERED_RANGE_DROPPED",
-                        "how far a chunk of a promise reaches is lost on the way",
+                        "the end of the range that a promise chunk covers is lost when it is encoded",
                         ".setCoveredTo(promise.coveredTo())",
                         ".setCoveredTo(Long.MAX_VALUE)"),
                 wire(
                         "MessageWriter",
                         "READ_ROUND_DROPPED",
-                        "which round a heartbeat asks for is lost on the way",
+                        "the read round of a heartbeat is lost when it is encoded",
                         "beat.readRound()",
                         "Math.min(1, beat.readRound())"));
     }
 
-    /** The journal's promises. */
+    /** Bugs that violate the guarantees of the journal. */
     static List<Mutant> journal() {
         return List.of(
                 storage(
                         "Journal",
                         "BATCH_NOT_FORCED",
-                        "a batch is called durable when it is written",
+                        "a batch is reported as durable without an fsync",
                         "        file.force(false);\n        number++;",
                         "        number++;"),
                 storage(
                         "Journal",
                         "FORCE_RETRIED",
-                        "a force that failed is asked for again, and believed",
+                        "a failed fsync is retried, and the result of the retry is trusted",
                         "        file.force(false);\n        number++;",
                         "        try {\n            file.force(false);\n        } catch (IOException e) {\n"
                                 + "            file.force(false);\n        }\n        number++;"),
                 storage(
                                 "JournalRecovery",
                                 "TAIL_READ_THROUGH_THE_CACHE",
-                                "a start believes what the page cache shows of the end of the journal",
+                                "recovery reads the tail of the journal through the page cache",
                                 "disk.openPastCache(segment.name)",
                                 "disk.open(segment.name, false)")
                         .foundBy("storage.PowerLossTest.what_only_the_page_cache_has_is_not_relied_on"),
                 storage(
                                 "SegmentHeader",
                                 "SEGMENT_HEADER_NOT_FORCED",
-                                "the manifest names a segment before its header is durable",
+                                "the manifest lists a segment before its header is durable",
                                 "        Writes.all(file, pages, pages.position());\n        file.force(false);",
                                 "        Writes.all(file, pages, pages.position());")
                         .foundBy("storage.CrashEnumerationTest.rotation_into_a_segment_that_is_made_when_it_is_needed"),
                 storage(
                         "Writes",
                         "SHORT_WRITE_TAKEN_FOR_WHOLE",
-                        "what a short write leaves over is not written",
+                        "the remainder of a short write is not written",
                         "left -= count;",
                         "left = 0;"),
                 storage(
                         "JournalRecovery",
                         "TORN_TAIL_REFUSED",
-                        "a write that was not finished is taken for damage",
+                        "a torn tail is treated as corruption",
                         "LOG.info(\"{}: cut {} bytes at {}: a write that was not finished\", scan.path(), dataEnd - end, end);",
                         "if (dataEnd != end) {\n                throw Failures.damaged(scan.path(), end, \"the record is not what was written\", null);\n            }"),
                 storage(
                         "SegmentScan",
                         "CRC_NOT_CHECKED",
-                        "a record is believed whatever its checksum",
+                        "a record is accepted regardless of its checksum",
                         "if (expected != crc()) {",
                         "if (expected == crc() + 1) {"),
                 storage(
                         "Journal",
                         "SEGMENT_NOT_NAMED",
-                        "the manifest does not learn of a new segment",
+                        "a new segment is not added to the manifest",
                         "directory.replaceManifest(directory.manifest().with(spare.segment(), durable));",
                         ""),
                 storage(
                         "Spares",
                         "SPARE_USED_TWICE",
-                        "a spare segment that was taken is taken again",
+                        "a preallocated segment is used twice",
                         "return ready.remove();",
                         "return spare;"),
                 storage(
@@ -151,23 +153,23 @@ final class OuterMutants {
                 storage(
                         "CopiedFile",
                         "MANIFEST_REPLACED_IN_PLACE",
-                        "the manifest is deleted and written anew",
+                        "the manifest is rewritten in place instead of being replaced atomically",
                         "String temporary = name + TEMPORARY;",
                         "String temporary = name;"),
                 storage(
                         "GroupIndex",
                         "INDEX_FORGETS_SLOTS",
-                        "of a block of the journal only the first slot can be found",
+                        "the journal index covers only the first slot of each block",
                         "slotTo[count - 1] = Math.max(slotTo[count - 1], to);",
                         ""));
     }
 
-    /** What the disk did not keep is not noticed. */
+    /** Bugs that leave corruption undetected. */
     static List<Mutant> damage() {
         return List.of(storage(
                 "JournalRecovery",
                 "ROT_CUT_SILENTLY",
-                "damage below the durable mark is passed over, and nobody is told",
+                "corruption in the durable part of the journal is skipped without being reported",
                 "damage.tell(visitor, marks);",
                 ""));
     }

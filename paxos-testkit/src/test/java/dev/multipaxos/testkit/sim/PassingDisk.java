@@ -8,7 +8,7 @@ import java.nio.ByteBuffer;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Passes everything on, until a planted bug overrides something. */
+/** A disk that delegates all calls. Planted bugs override individual methods. */
 class PassingDisk implements Disk {
     private final Disk disk;
 
@@ -76,7 +76,7 @@ class PassingDisk implements Disk {
         return disk.describe(name);
     }
 
-    /** A file whose forces do nothing. */
+    /** A file that ignores fsync calls. */
     static final class Unforced implements DiskFile {
         private final DiskFile file;
 
@@ -106,7 +106,7 @@ class PassingDisk implements Disk {
 
         @Override
         public void force(boolean metadata) {
-            // this is the bug
+            // The empty body is the planted bug.
         }
 
         @Override

@@ -5,7 +5,7 @@ import static dev.multipaxos.testkit.sim.Mutant.storage;
 
 import java.util.List;
 
-/** Bugs that the simulation cannot find yet, and why. */
+/** Bugs that the simulation cannot detect yet, each with the reason. */
 final class PendingMutants {
     private static final String TURNS = "in the simulation every message has a turn of its own, and so every vote";
     private static final String REDUNDANT = "what the checksum no longer covers here, the rest of it still tells";
@@ -17,7 +17,7 @@ final class PendingMutants {
                 core(
                                 "SlotRanges",
                                 "GAP_IN_VOTES_SWALLOWED",
-                                "two ranges of votes with one slot between them become one",
+                                "two ranges of votes are merged although one slot lies between them",
                                 "bounds[i] <= to + 1)",
                                 "bounds[i] <= to + 2)")
                         .pendingAs(TURNS),
@@ -31,14 +31,14 @@ final class PendingMutants {
                 storage(
                                 "Chain",
                                 "CRC_NOT_CHAINED",
-                                "the checksum of a record does not depend on the record before",
+                                "the checksum of a record does not depend on the previous record",
                                 ".putInt(32, previous);",
                                 ".putInt(32, 0);")
                         .pendingAs(REDUNDANT),
                 storage(
                                 "Chain",
                                 "CRC_FITS_ANYWHERE",
-                                "the checksum of a record does not depend on its place",
+                                "the checksum of a record does not depend on its offset",
                                 ".putLong(24, offset)",
                                 ".putLong(24, 0)")
                         .pendingAs(REDUNDANT));

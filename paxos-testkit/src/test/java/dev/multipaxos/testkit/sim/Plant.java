@@ -3,25 +3,25 @@ package dev.multipaxos.testkit.sim;
 import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
-/** A bug that is put into a cluster on purpose, to see that the simulation finds it. */
+/** A bug that is planted on purpose, to check that the simulation detects it. */
 interface Plant {
 
-    /** {@return how it is called, in capitals} */
+    /** {@return the name of the bug, in upper case} */
     String name();
 
-    /** {@return what it does, in a sentence} */
+    /** {@return a clause that describes the faulty behaviour} */
     String breaks();
 
-    /** {@return why the simulation cannot find it yet; empty if it must} */
+    /** {@return the reason why the simulation cannot detect the bug yet, or an empty string if it must detect it} */
     default String pending() {
         return "";
     }
 
     /**
-     * Makes everything ready to run seeds with this bug.
+     * Prepares to run seeds with this bug.
      *
-     * @param events how many events each seed gets before it is healed
-     * @return runs a seed, and tells what was found to be false, or null
+     * @param events the number of events in each run before the faults are healed
+     * @return a function that runs a seed and returns the violation, or null if there is none
      */
     LongFunction<@Nullable String> plant(long events);
 }

@@ -24,29 +24,31 @@ import java.util.function.LongFunction;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Bugs of the kind that systems like this one had, each put between two parts of a node. */
+/** Bugs of kinds that have occurred in similar systems. Each is injected between two components of a node. */
 enum PlantedBug implements Plant {
-    ANSWER_BEFORE_SYNC("the journal says that records are durable before they are forced", AnswerBeforeSync::new),
+    ANSWER_BEFORE_SYNC("the journal reports records as durable before their fsync", AnswerBeforeSync::new),
     PROMISE_NOT_WRITTEN(
             "a promise is kept in memory only", () -> new NotWritten(new Record.Promised(new Ballot(1, 1)))),
     PREFIX_NOT_WRITTEN(
-            "others are told of a chosen prefix that is held, but no record says so",
+            "a node reports that it holds a chosen prefix without recording the prefix",
             () -> new NotWritten(new Record.ChosenUpTo(1))),
-    LYING_FORCE("the disk does not do what a force asks for", LyingForce::new),
-    DIRECTORY_NOT_SYNCED("new names are not made durable", DirectoryNotSynced::new),
-    OLD_COPY_RESTORED("a node starts from an old copy of its disk", OldCopyRestored::new),
-    VOTES_FORGOTTEN("a restart loses the votes behind the last chosen prefix", () -> new Forgotten(vote(), true)),
+    LYING_FORCE("the disk ignores fsync calls", LyingForce::new),
+    DIRECTORY_NOT_SYNCED("the directory is never synced, so new file names are not durable", DirectoryNotSynced::new),
+    OLD_COPY_RESTORED("a node starts from a stale copy of its disk", OldCopyRestored::new),
+    VOTES_FORGOTTEN(
+            "a restart loses the votes after the last recorded chosen prefix", () -> new Forgotten(vote(), true)),
     PROMISE_FORGOTTEN(
-            "a restart loses what was promised", () -> new Forgotten(new Record.Promised(new Ballot(1, 1)), false)),
-    VALUE_CHANGED("an acceptor votes for another value than the leader proposed", ValueChanged::new),
-    QUORUMS_THAT_MISS("one node believes that its own vote is enough to choose", QuorumsThatMiss::new),
+            "a restart loses the promises", () -> new Forgotten(new Record.Promised(new Ballot(1, 1)), false)),
+    VALUE_CHANGED("an acceptor votes for a value other than the proposed one", ValueChanged::new),
+    QUORUMS_THAT_MISS("one node treats its own vote as a phase-2 quorum", QuorumsThatMiss::new),
     WATERMARK_OF_ANOTHER_BALLOT(
-            "a follower takes the watermark of one leader for its own leader's", WatermarkOfAnotherBallot::new),
-    PROMISE_WITHOUT_VOTES("a promise does not tell the candidate what was voted for", PromiseWithoutVotes::new);
+            "a follower treats another leader's watermark as that of its current leader",
+            WatermarkOfAnotherBallot::new),
+    PROMISE_WITHOUT_VOTES("a promise omits the acceptor's votes", PromiseWithoutVotes::new);
 
     private final String breaks;
 
-    @SuppressWarnings("ImmutableEnumChecker") // a constructor
+    @SuppressWarnings("ImmutableEnumChecker") // The supplier is stateless.
     private final Supplier<Sabotage> sabotage;
 
     PlantedBug(String breaks, Supplier<Sabotage> sabotage) {
@@ -64,7 +66,7 @@ enum PlantedBug implements Plant {
         return seed -> SeedRun.found(new Simulation(seed, SimulationConfig.DEFAULT, sabotage()), events);
     }
 
-    /** {@return the bug, for one run} */
+    /** {@return a new instance of the bug, for one run} */
     Sabotage sabotage() {
         return sabotage.get();
     }
@@ -138,13 +140,13 @@ enum PlantedBug implements Plant {
             return new PassingDisk(disk) {
                 @Override
                 public void syncDirectory() {
-                    // this is the bug
+                    // The empty body is the planted bug.
                 }
             };
         }
     }
 
-    /** The copy is taken at the second start, and is back at the fourth. */
+    /** Copies the disk at the second start and restores the copy at the fourth. */
     private static final class OldCopyRestored implements Sabotage {
         private final Map<Integer, Integer> starts = new HashMap<>();
         private final Map<Integer, SimulatedDisk> copies = new HashMap<>();
@@ -161,7 +163,7 @@ enum PlantedBug implements Plant {
         }
     }
 
-    /** Loses, at a start, the records of one kind: all of them, or those behind the last chosen prefix. */
+    /** Drops the records of one kind during replay: either all of them, or those after the last chosen prefix. */
     private record Forgotten(Record like, boolean behindPrefix) implements Sabotage {
 
         private record Found(int group, int kind, long slotFrom, long slotTo, Bytes bytes) {}
@@ -221,7 +223,7 @@ enum PlantedBug implements Plant {
         }
     }
 
-    /** The highest watermark said by anybody counts, whoever says it. */
+    /** Raises the watermark of every heartbeat to the highest slot that any leader has proposed. */
     private static final class WatermarkOfAnotherBallot implements Sabotage {
         private long highest;
 

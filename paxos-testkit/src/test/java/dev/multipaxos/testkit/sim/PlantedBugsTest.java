@@ -20,15 +20,15 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * The simulation finds what it must: each bug that is planted. {@code bin/planted-bugs} searches for the seeds anew.
- * This tests the tests and takes minutes, so it runs with {@code -Pall} only.
+ * Checks that the simulation detects every planted bug. {@code bin/planted-bugs} repeats the search for the seeds. This
+ * test takes minutes, so it runs only with {@code -Pall}.
  */
 class PlantedBugsTest {
 
     private static final long SEEDS_MIN = 200;
     private static final Map<String, Catch> RECORDED = Catch.recorded();
 
-    /** As many bugs are planted at a time as there are processors; each has its own copy of the library. */
+    /** Runs one search per processor. Each search has its own copy of the library. */
     private static final ExecutorService SEARCHES =
             Executors.newFixedThreadPool(Runtime.getRuntime().availableProcessors(), search -> {
                 Thread thread = new Thread(search, "planted-bugs");
@@ -54,7 +54,10 @@ class PlantedBugsTest {
         return Plants.caught();
     }
 
-    /** By the recorded seed; or, since seeds move with every change of what is drawn, after a search that is not much longer. */
+    /**
+     * Tries the recorded seed first. Any change to the simulator's random choices changes the runs, so a bounded search
+     * follows if that seed no longer detects the bug.
+     */
     private static Optional<String> found(Plant bug) {
         Catch recorded = recorded(bug);
         LongFunction<@Nullable String> planted = bug.plant(recorded.events());
@@ -75,8 +78,9 @@ class PlantedBugsTest {
         Catch recorded = recorded(bug);
         assertThat(requireNonNull(FOUND.get(bug.name())).join())
                 .as(
-                        "none of the first %d seeds catches %s, which %s; %d were enough when bin/planted-bugs --record was run."
-                                + " Run it again: it shows whether the bug is still caught within its bound",
+                        "none of the first %d seeds detects %s (%s); %d seeds were enough when"
+                                + " bin/planted-bugs --record was last run. Run it again to see whether the bug is"
+                                + " still detected within its bound",
                         most(recorded), bug, bug.breaks(), recorded.tried())
                 .isPresent();
     }
@@ -84,13 +88,13 @@ class PlantedBugsTest {
     private static Catch recorded(Plant bug) {
         Catch recorded = RECORDED.get(bug.name());
         if (recorded == null) {
-            throw new AssertionError("no seed is recorded for " + bug + ": bin/planted-bugs --record looks for two");
+            throw new AssertionError("no seed is recorded for " + bug + "; run bin/planted-bugs --record to find two");
         }
         return recorded;
     }
 
     @Test
-    void the_tests_that_must_find_a_bug_pass_without_it() {
+    void the_tests_that_must_detect_a_bug_pass_without_the_bug() {
         MutantLoader none = new MutantLoader(Map.of());
         List<String> failures = Plants.mutants()
                 .map(Mutant::test)
@@ -102,7 +106,7 @@ class PlantedBugsTest {
     }
 
     @Test
-    void the_library_without_a_bug_runs_clean_when_it_is_loaded_once_more() {
+    void the_unmodified_library_passes_when_it_is_loaded_by_the_mutant_loader() {
         assertThat(new MutantLoader(Map.of()).seeds(PlantedBugs.EVENTS).apply(1))
                 .isNull();
     }

@@ -4,7 +4,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.stream.Stream;
 
-/** All bugs that are planted: those between the parts of a node, and those inside them. */
+/** All planted bugs: those injected between the components of a node, and mutations of the source code. */
 final class Plants {
 
     private static final List<Plant> ALL = Stream.of(
@@ -58,31 +58,31 @@ final class Plants {
 
     private Plants() {}
 
-    /** {@return those that the simulation must find} */
+    /** {@return the bugs that must be detected} */
     static List<Plant> caught() {
         return ALL.stream().filter(plant -> plant.pending().isEmpty()).toList();
     }
 
-    /** {@return those that it cannot find yet} */
+    /** {@return the bugs that cannot be detected yet} */
     static List<Plant> pending() {
         return ALL.stream().filter(plant -> !plant.pending().isEmpty()).toList();
     }
 
-    /** {@return those that are put into the source, whether they can be found or not} */
+    /** {@return all mutations of the source code, including those that cannot be detected yet} */
     static Stream<Mutant> mutants() {
         return ALL.stream().filter(Mutant.class::isInstance).map(Mutant.class::cast);
     }
 
     /**
-     * Finds a bug.
+     * Finds a bug by name.
      *
-     * @param name its name, in whatever case
+     * @param name the name, in upper or lower case
      * @return the bug
      */
     static Plant named(String name) {
         return ALL.stream()
                 .filter(plant -> plant.name().equals(name.toUpperCase(Locale.ROOT)))
                 .findFirst()
-                .orElseThrow(() -> new IllegalArgumentException("no planted bug is called " + name));
+                .orElseThrow(() -> new IllegalArgumentException("no planted bug is named " + name));
     }
 }

@@ -10,14 +10,19 @@ import java.util.Optional;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** The planted bugs fit into the code as it is today, and into their record. {@link PlantedBugsTest} runs them. */
+/**
+ * Checks that the planted bugs still match the source code and the recorded seeds. {@link PlantedBugsTest} runs them.
+ */
 class PlantsTest {
 
     private static final Map<String, Catch> RECORDED = Catch.recorded();
 
-    /** All at once, without running any; those that are to be caught are compiled when they are planted. */
+    /**
+     * Checks all mutants without running them. Only the pending mutants are compiled here, because the others are
+     * compiled when they are planted.
+     */
     @Test
-    void every_mutant_still_fits_into_the_code() {
+    void every_mutant_still_matches_the_source_code() {
         List<String> problems =
                 Plants.mutants().flatMap(mutant -> problem(mutant).stream()).toList();
         assertThat(problems).isEmpty();
@@ -37,7 +42,7 @@ class PlantsTest {
     }
 
     @Test
-    void every_recorded_bug_exists_once() {
+    void every_recorded_bug_exists_and_has_a_unique_name() {
         List<String> names = Stream.concat(Plants.caught().stream(), Plants.pending().stream())
                 .map(Plant::name)
                 .toList();
@@ -46,12 +51,12 @@ class PlantsTest {
     }
 
     @Test
-    void a_record_is_read_as_it_was_written() {
+    void the_recorded_seeds_survive_printing_and_parsing() {
         assertThat(Catch.parse(Catch.print(RECORDED))).isEqualTo(RECORDED).hasSizeGreaterThanOrEqualTo(30);
     }
 
     @Test
-    void a_mutant_that_no_longer_fits_says_so() {
+    void a_mutant_that_no_longer_matches_the_source_code_is_reported() {
         Mutant stale = Mutant.core("Ballot", "STALE", "nothing", "no such text", "");
         assertThatThrownBy(() -> stale.plant(1)).hasMessageContaining("mutant STALE no longer fits");
     }

@@ -6,7 +6,7 @@ import java.util.ConcurrentModificationException;
 import java.util.List;
 import java.util.concurrent.locks.LockSupport;
 
-/** Waits for running nodes and clients to let go of everything. */
+/** Waits for running nodes and clients to release all their resources. */
 public final class Quiet {
 
     private static final long QUIET_NANOS = 60_000_000_000L;
@@ -14,9 +14,9 @@ public final class Quiet {
     private Quiet() {}
 
     /**
-     * Waits until nothing is held.
+     * Waits until the leak check finds no retained resources.
      *
-     * @param who what it is called
+     * @param who the name to use in the failure message
      * @param all the node or the client
      */
     public static void await(String who, Object all) {
@@ -24,13 +24,13 @@ public final class Quiet {
         long until = System.nanoTime() + QUIET_NANOS;
         while (!leftovers.areNone()) {
             assertThat(System.nanoTime())
-                    .as("%s holds what is %s", who, leftovers)
+                    .as("%s still holds resources: %s", who, leftovers)
                     .isLessThan(until);
             LockSupport.parkNanos(7_000_000);
             try {
                 leftovers.look(List.of(all));
             } catch (ConcurrentModificationException e) {
-                // it has something to do just now
+                // The node or client is busy, so check again later.
             }
         }
     }

@@ -3,8 +3,9 @@ package dev.multipaxos.testkit.sim;
 import java.util.List;
 
 /**
- * Bugs in transactions over ranges, each against a rule of {@code docs/internals/ranges.md}. The histories of the
- * machines alone must find them, but for those that need a rare order of events: a test spells that out.
+ * Bugs in transactions over ranges. Each violates a rule of {@code docs/internals/ranges.md}. The random histories of
+ * the state machines must detect them, except for the bugs that need a rare order of events, which have their own
+ * tests.
  */
 final class RangeMutants {
 
@@ -22,25 +23,25 @@ final class RangeMutants {
                 of(
                         "machine/Commits",
                         "READ_NOT_VERIFIED",
-                        "a key that was read may have a newer version",
+                        "a transaction commits although a key that it read has a newer version",
                         "if (changed != null) {",
                         "if (changed != null && !keys.isOneKey()) {"),
                 of(
                         "machine/Commits",
                         "SPAN_NOT_VERIFIED",
-                        "of a span that was read only the first key is verified",
+                        "only the first key of a span that was read is verified",
                         "newest = state.versions.next(keys, newest);",
                         "newest = null;"),
                 of(
                         "machine/Commits",
                         "READ_PASSES_A_HELD_WRITE",
-                        "a key that was read may be held for writing",
+                        "a transaction commits although a key that it read is held for writing",
                         "return held(keys.start(), writer);",
                         ""),
                 of(
                         "machine/RangeState",
                         "READ_IGNORES_HELD_WRITES",
-                        "a read is taken for sure beyond a held write",
+                        "a read is treated as valid beyond the timestamp of a held write",
                         "return writer == null ? clock : writer.getTimestamp() - 1;",
                         "return clock;"),
                 of(
@@ -64,37 +65,37 @@ final class RangeMutants {
                 of(
                         "machine/Commits",
                         "FINISH_DOES_NOT_RAISE_CLOCK",
-                        "keys are let go with the clock below their versions",
+                        "keys are released while the range's clock is below their versions",
                         "state.hear(decision.getTimestamp());",
                         ""),
                 of(
                         "machine/Commits",
                         "DECIDED_AFTER_THE_END",
-                        "a transaction commits behind its end",
+                        "a transaction commits after its deadline",
                         "state.clock > decide.getEnd()",
                         "false"),
                 of(
                         "client/Commit",
                         "DECIDED_BY_THE_LATEST_END",
-                        "a transaction commits until the last of its ends",
+                        "a transaction may commit until the latest of its deadlines instead of the earliest",
                         ".min()",
                         ".max()"),
                 of(
                         "machine/Commits",
                         "ASKED_TOO_EARLY",
-                        "a transaction is called aborted before its end",
+                        "a transaction is reported as aborted before its deadline",
                         "state.clock > holder.getEnd()",
                         "true"),
                 of(
                         "client/Settlement",
                         "FORGOTTEN_TOO_EARLY",
-                        "a commit is forgotten while it is being finished",
+                        "a commit decision is forgotten before all participants have finished the commit",
                         "commit.getTimestamp())",
                         "commit.getTimestamp()).applyToEither(Futures.done(), first -> first)"),
                 of(
                         "client/Commit",
                         "CLIENT_BELIEVES_ASK",
-                        "a client whose answer is lost asks whether it has committed",
+                        "a client whose commit response is lost trusts a status query for the outcome",
                         "setDecide(decide))",
                         """
                         setDecide(decide))
@@ -106,7 +107,7 @@ final class RangeMutants {
                 of(
                         "client/Commit",
                         "READERS_ARE_NOT_CHECKED",
-                        "a transaction that only reads is not certified",
+                        "a read-only transaction is not certified",
                         "return check();",
                         "return completedFuture(UNCHANGED);"),
                 of(
@@ -124,7 +125,7 @@ final class RangeMutants {
                 of(
                         "upkeep/Keeper",
                         "DEAD_CLIENT_HOLDS_FOR_EVER",
-                        "nobody moves the clock of an idle coordinator on",
+                        "the clock of an idle coordinator is never advanced",
                         "resolve(range, holder, true)",
                         "resolve(range, holder, false)"));
     }
@@ -134,7 +135,8 @@ final class RangeMutants {
                 of(
                                 "client/Time",
                                 "SLOW_TIME_IS_BELIEVED",
-                                "the time of a slow answer drags the ranges ahead",
+                                "the time in a slow response is trusted and advances the clocks of the"
+                                        + " ranges too far",
                                 "tripNanos <= usualNanos",
                                 "true")
                         .foundBy("ranges.client.TimeTest.the_time_of_a_slow_answer_is_asked_for_again"),
@@ -147,38 +149,39 @@ final class RangeMutants {
                 of(
                         "machine/Reads",
                         "VIEW_AHEAD_OF_THE_CLOCK",
-                        "a view is answered above the range's clock",
+                        "a range serves a view at a timestamp that is ahead of its clock",
                         "if (at > state.clock) {",
                         "if (false) {"),
                 of(
                         "machine/Reads",
                         "VIEW_IGNORES_HELD_WRITES",
-                        "a view passes a write that may commit below it",
+                        "a view ignores a held write that may commit before the view's timestamp",
                         "writer.getTimestamp() <= at || ",
                         ""),
                 of(
                         "client/Sight",
                         "VIEW_MISSES_OWN_WRITES",
-                        "a view may be older than what its client has seen",
+                        "a view may be older than the data that its client has already seen",
                         "long seen = client.caller.seen();",
                         "long seen = 0;"),
                 of(
                         "client/Work",
                         "COMMIT_WAIT_SKIPPED",
-                        "a commit is acknowledged before its timestamp is past",
+                        "a commit is acknowledged before its timestamp is in the past",
                         "if (newest == 0) {",
                         "if (true) {"),
                 of(
                                 "client/Sight",
                                 "VIEW_TELLS_THE_FUTURE",
-                                "a view ends before what it has seen is past",
+                                "a view returns before the timestamps of the versions that it read are in"
+                                        + " the past",
                                 "ageMicros == 0 && newest > 0",
                                 "false")
                         .foundBy("ranges.client.TimeTest.a_view_ends_when_what_it_has_seen_is_surely_past"),
                 of(
                         "client/Cache",
                         "CACHE_KEEPS_WHAT_HAS_CHANGED",
-                        "a cache does not drop the keys that it is told",
+                        "a cache does not evict the keys that are reported as changed",
                         "changes.getKeysList().forEach(this::remove);",
                         ""));
     }
@@ -188,13 +191,13 @@ final class RangeMutants {
                 of(
                         "machine/TransferSteps",
                         "OPENED_BEFORE_DRAINED",
-                        "keys go to another range while they are held",
+                        "keys are transferred to another range while they are held",
                         "if (held != null) {",
                         "if (false) {"),
                 of(
                         "machine/TransferSteps",
                         "CLOCK_NOT_HANDED_OVER",
-                        "the receiver's clock may be below the giver's",
+                        "the receiving range's clock may be below that of the sending range",
                         "state.hear(giversClock);",
                         ""),
                 of(
@@ -206,21 +209,21 @@ final class RangeMutants {
                 of(
                                 "upkeep/Keeper",
                                 "REMOVED_WITH_A_COMMIT",
-                                "an emptied range goes before its commits are finished",
+                                "an emptied range is removed before its commits are finished",
                                 "getDecisionsCount() > 0",
                                 "getDecisionsCount() < 0")
                         .foundBy("ranges.upkeep.KeeperTest.an_emptied_range_stays_until_its_commits_are_finished"),
                 of(
                                 "machine/Versions",
                                 "DELETED_KEY_RETURNS",
-                                "a deletion is collected before the receiver has it",
+                                "a deletion is garbage-collected before the receiving range has it",
                                 "!version.hasValue() && keepsDeletions",
                                 "false")
                         .foundBy(STEPS + "a_key_that_is_deleted_during_a_long_transfer_stays_deleted"),
                 of(
                                 "machine/TransferSteps",
                                 "REMOVED_RANGE_OPENS_AGAIN",
-                                "a group that was created again gets keys",
+                                "a removed range whose group was created again receives keys",
                                 "taking.getToken() == step.getToken()",
                                 "true")
                         .foundBy(STEPS + "a_group_that_a_late_driver_has_created_again_gets_no_keys"));

@@ -29,7 +29,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** Whole members keep their queues, budgets and retry delays through hundreds of lost connections. */
+/** Tests that the queues, budgets and retry delays of complete nodes stay correct through hundreds of reconnects. */
 class ReconnectsTest {
 
     private static final int ROUNDS = 300;

@@ -4,17 +4,17 @@ import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs seeds of whatever simulation it was loaded with. The types of its signature belong to the platform, so that it can be
- * called from another class loader.
+ * Runs seeds with the simulation of its own class loader. Its signature uses only JDK types, so that it can be called
+ * from another class loader.
  */
 public final class SeedRun implements LongFunction<@Nullable String> {
 
     private final long events;
 
     /**
-     * Runs seeds without a bug of its own.
+     * Creates a runner that injects no bug itself.
      *
-     * @param events how many events each seed gets before it is healed
+     * @param events the number of events in each run before the faults are healed
      */
     public SeedRun(long events) {
         this.events = events;
@@ -25,7 +25,7 @@ public final class SeedRun implements LongFunction<@Nullable String> {
         return found(new Simulation(seed, SimulationConfig.DEFAULT), events);
     }
 
-    /** {@return what was found to be false, without the seed and the event in front; or null} */
+    /** {@return the description of the violation, without the seed and the event, or null if there is none} */
     static @Nullable String found(Simulation simulation, long events) {
         try {
             simulation.run(events);

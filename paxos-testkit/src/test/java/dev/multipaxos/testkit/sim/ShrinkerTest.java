@@ -17,7 +17,7 @@ class ShrinkerTest {
     private static final int STRIKES = 30;
 
     @Test
-    void all_that_is_not_needed_goes() {
+    void the_shrinker_removes_everything_that_the_violation_does_not_need() {
         List<String> said = new ArrayList<>();
         Violation found = violation(new Reproduction(1, SimulationConfig.DEFAULT, 5_000), 700, "agreement: slot 3");
 
@@ -28,7 +28,10 @@ class ShrinkerTest {
         assertThat(said).isNotEmpty().last().asString().endsWith(smallest.reproduction() + " event=37");
     }
 
-    /** Fails at event 37 if a node is killed by the strikes 5 and 17, of three nodes or more, with eight commands. */
+    /**
+     * Fails at event 37 if the run has at least three nodes, at least eight commands, the KILL fault, and strikes 5 and
+     * 17.
+     */
     private static @Nullable Violation needsKillAndTwoStrikes(Reproduction run) {
         SimulationConfig config = run.config();
         boolean fails = run.events() >= 37
@@ -41,7 +44,7 @@ class ShrinkerTest {
     }
 
     @Test
-    void another_check_that_fails_is_no_reproduction_and_nor_is_a_later_event() {
+    void a_different_violation_or_a_later_event_does_not_count_as_a_reproduction() {
         Violation found = violation(new Reproduction(1, SimulationConfig.DEFAULT, 500), 100, "agreement: slot 3");
 
         Violation smallest = new Shrinker(
@@ -59,7 +62,7 @@ class ShrinkerTest {
     }
 
     @Test
-    void what_is_seen_after_the_healing_is_sought_with_fewer_events_before_it() {
+    void a_violation_after_healing_is_shrunk_by_reducing_the_events_before_healing() {
         Function<Reproduction, @Nullable Violation> stuck =
                 run -> run.events() >= 123 ? violation(run, run.events() + 50, "liveness: within 9 ms") : null;
         Violation found =
@@ -73,7 +76,7 @@ class ShrinkerTest {
     }
 
     @Test
-    void it_ends_however_long_it_may_go_on() {
+    void the_shrinker_stops_after_few_runs_if_no_smaller_run_reproduces_the_violation() {
         Violation found = violation(new Reproduction(1, SimulationConfig.DEFAULT, 1_000_000), 1_000_000, "order: x");
         Shrinker shrinker = new Shrinker(run -> null, found, line -> {});
 
@@ -82,7 +85,7 @@ class ShrinkerTest {
     }
 
     @Test
-    void a_planted_bug_is_found_in_a_smaller_run_each_time_the_same() {
+    void a_planted_bug_is_shrunk_to_the_same_smaller_run_each_time() {
         Violation found = null;
         for (long seed = 1; found == null; seed++) {
             found = broken(new Reproduction(seed, SimulationConfig.DEFAULT, 5_000));

@@ -20,7 +20,7 @@ class SimulateTest {
     Path directory;
 
     @Test
-    void it_says_how_many_seeds_ran_and_which_points_were_never_hit() {
+    void the_command_reports_the_number_of_seeds_and_the_coverage_points_that_were_never_hit() {
         String said = command("--seeds", "2", "--first", "1", "--events", "1000");
 
         assertThat(said).startsWith("0: ").contains("2 seeds, ").contains(" points hit; no violation; first seed 1");
@@ -28,7 +28,7 @@ class SimulateTest {
     }
 
     @Test
-    void it_comes_to_the_same_with_more_threads() {
+    void the_result_does_not_depend_on_the_number_of_threads() {
         Pattern counts = Pattern.compile("(.* events), [0-9,]+ events/s(, .*)");
         Matcher one = counts.matcher(command("--seeds", "6", "--first", "1", "--events", "1000"));
         Matcher two = counts.matcher(command("--seeds", "6", "--first", "1", "--events", "1000", "--threads", "2"));
@@ -39,19 +39,19 @@ class SimulateTest {
     }
 
     @Test
-    void it_stops_when_the_time_is_over() {
+    void the_command_stops_at_the_time_limit() {
         assertThat(command("--time", "0s")).startsWith("0: 0 seeds");
     }
 
     @Test
-    void it_replays_a_seed_under_the_same_configuration() {
+    void a_seed_is_replayed_with_the_given_configuration() {
         assertThat(command("--seed", "1", "--events", "1000", "--config", "nodes=3,faults=none"))
                 .startsWith("0: seed=1 config=nodes=3,faults=none events=1000 drew Swarm[")
                 .contains("Result[seed=1");
     }
 
     @Test
-    void it_prints_every_step_and_draws_the_last_ones() throws IOException {
+    void a_replay_prints_every_step_and_draws_the_last_ones() throws IOException {
         Path picture = directory.resolve("seed.svg");
 
         String said = command("--seed", "1", "--events", "1000", "--trace", "--diagram", picture.toString());
@@ -61,7 +61,7 @@ class SimulateTest {
     }
 
     @Test
-    void it_says_what_it_does_not_understand() {
+    void invalid_arguments_are_reported_with_exit_code_2() {
         assertThat(command("--seeds", "many"))
                 .startsWith("2: ")
                 .contains("'many'")
@@ -82,7 +82,7 @@ class SimulateTest {
     }
 
     @Test
-    void it_shrinks_and_writes_down_what_it_finds_and_what_it_prints_replays() throws IOException {
+    void a_violation_is_shrunk_and_written_to_a_report_and_the_printed_command_reproduces_it() throws IOException {
         Function<Reproduction, Simulation> broken =
                 of -> new Simulation(of.seed(), of.config(), PlantedBug.VALUE_CHANGED.sabotage());
 
@@ -91,7 +91,7 @@ class SimulateTest {
 
         assertThat(said)
                 .startsWith("1: ")
-                .contains("seed=1 config=default events=5000 event="); // behind progress, if it is slow
+                .contains("seed=1 config=default events=5000 event="); // On a slow machine, progress lines come first.
         Matcher shrunk = Pattern.compile("shrunk, in [0-9]+ runs: (seed=.*)\nreplay: bin/simulate (.*)\n")
                 .matcher(said);
         assertThat(shrunk.find()).isTrue();

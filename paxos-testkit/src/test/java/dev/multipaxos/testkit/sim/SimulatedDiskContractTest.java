@@ -4,7 +4,7 @@ import dev.multipaxos.testkit.contract.DurableStorageContract;
 import dev.multipaxos.testkit.contract.StoragePlace;
 import java.util.SplittableRandom;
 
-/** The storage of production on the simulator's disk, which loses its power and fails. */
+/** Runs the storage contract against the production storage on a simulated disk, which can lose power and fail. */
 class SimulatedDiskContractTest extends DurableStorageContract {
 
     private final SplittableRandom random = new SplittableRandom(1);

@@ -4,7 +4,7 @@ import dev.multipaxos.testkit.contract.SnapshotStoreContract;
 import dev.multipaxos.testkit.contract.StoragePlace;
 import java.util.SplittableRandom;
 
-/** The snapshots of the storage of production on the simulator's disk, which loses its power and fails. */
+/** Runs the snapshot contract against the production storage on a simulated disk, which can lose power and fail. */
 class SimulatedDiskSnapshotContractTest extends SnapshotStoreContract {
 
     private final SplittableRandom random = new SplittableRandom(1);

@@ -5,7 +5,7 @@ import dev.multipaxos.storage.FileStorage;
 import dev.multipaxos.testkit.contract.StoragePlace;
 import java.util.SplittableRandom;
 
-/** The simulator's disk, with the storage of production on it, for contracts. */
+/** Provides the production storage on a simulated disk for the contract tests. */
 final class SimulatedPlace implements StoragePlace {
     private final SimulatedDisk disk = new SimulatedDisk("contract");
     private final SplittableRandom random;

@@ -15,7 +15,7 @@ import java.util.List;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 
-/** Questions to addresses, and nodes that are disconnected, in simulated time. */
+/** Tests one-shot requests and disconnects in the simulated transport. */
 class SimulatedQuestionTest {
 
     private static final SimulationConfig THREE_NODES = new SimulationConfig(3, 3, List.of());
@@ -45,7 +45,7 @@ class SimulatedQuestionTest {
         });
     }
 
-    /** Runs a cluster in which this happens at a node after a while. {@return the hash of all that happened} */
+    /** {@return the trace hash of a run in which the given action is executed after 100 ms} */
     private long run(Consumer<Simulation> what) {
         Simulation simulation = new Simulation(7, THREE_NODES);
         simulation.later(100_000, () -> what.accept(simulation));
@@ -53,7 +53,7 @@ class SimulatedQuestionTest {
     }
 
     @Test
-    void a_member_answers_and_the_same_seed_gives_the_same_answer() {
+    void a_member_responds_and_the_same_seed_gives_the_same_response() {
         long first = run(simulation -> ask(simulation.node(1), "node-2:1"));
         long second = run(simulation -> ask(simulation.node(1), "node-2:1"));
         assertThat(told).hasSize(2).allMatch(text -> text.startsWith("answer: "));
@@ -62,7 +62,7 @@ class SimulatedQuestionTest {
     }
 
     @Test
-    void nobody_is_there_or_refuses_or_answers() {
+    void a_request_fails_if_the_address_is_unreachable_refuses_it_or_does_not_respond() {
         run(simulation -> ask(simulation.node(1), "node-9:1"));
         run(simulation -> ask(simulation.node(1), "node-2:1", 99, Bytes.EMPTY));
         run(simulation -> ask(simulation.node(1), "node-2:1", Hello.PROTOCOL_VERSION, Bytes.utf8("gibberish")));
@@ -73,7 +73,7 @@ class SimulatedQuestionTest {
     }
 
     @Test
-    void a_node_that_stops_is_told_before() {
+    void a_pending_request_fails_when_its_node_stops() {
         run(simulation -> {
             ask(simulation.node(1), "node-2:1");
             simulation.node(1).stop();
@@ -82,9 +82,9 @@ class SimulatedQuestionTest {
         assertThat(told).containsExactly("node-2:1: this node's transport was closed");
     }
 
-    /** What is sent here makes no sense, and would end the run if it arrived. */
+    /** The test sends invalid frames, which would fail the run if they were delivered. */
     @Test
-    void what_is_queued_for_a_node_is_dropped_when_it_is_disconnected() {
+    void frames_queued_for_a_node_are_dropped_when_it_is_disconnected() {
         List<Boolean> queued = new ArrayList<>();
         Consumer<Simulation> disconnects = simulation -> {
             SimulatedTransport one = simulation.node(1).transport();

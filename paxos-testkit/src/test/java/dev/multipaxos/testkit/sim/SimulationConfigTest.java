@@ -17,7 +17,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class SimulationConfigTest {
 
     @Test
-    void what_is_written_is_read_again() {
+    void a_configuration_survives_printing_and_parsing() {
         SplittableRandom random = new SplittableRandom(7);
         for (int i = 0; i < 1_000; i++) {
             int sizeMin = 1 + random.nextInt(9);
@@ -53,7 +53,7 @@ class SimulationConfigTest {
     }
 
     @Test
-    void all_faults_but_some_may_be_drawn() {
+    void a_minus_sign_excludes_a_fault_from_the_full_list() {
         assertThat(SimulationConfig.parse("faults=-PAUSE-loss").faults())
                 .hasSize(Fault.values().length - 2)
                 .doesNotContain(Fault.PAUSE, Fault.LOSS);
@@ -73,14 +73,14 @@ class SimulationConfigTest {
                 "skip=1..2..3         | skip: '2..3' is no number",
                 "commands=-1          | commands: '-1' is no number"
             })
-    void what_is_wrong_is_said_with_what_is_possible(String text, String said) {
+    void an_invalid_configuration_is_rejected_with_the_valid_options(String text, String said) {
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> SimulationConfig.parse(text))
                 .withMessageStartingWith(said);
     }
 
     @Test
-    void what_is_forced_goes_wrong_and_what_is_left_out_changes_no_other_draw() {
+    void a_forced_fault_is_always_selected_and_excluding_faults_changes_no_other_random_choice() {
         SimulationConfig forced = SimulationConfig.parse("faults=none,force=LOSS");
         Swarm with = Swarm.draw(new SplittableRandom(4), SimulationConfig.DEFAULT, 4, 18);
         Swarm without = Swarm.draw(new SplittableRandom(4), SimulationConfig.DEFAULT.withWithout(with.faults()), 4, 18);
@@ -94,7 +94,7 @@ class SimulationConfigTest {
     }
 
     @Test
-    void a_strike_that_is_skipped_leaves_the_others_where_they_are() {
+    void skipping_a_strike_does_not_move_the_other_strikes() {
         SimulationConfig chaotic = SimulationConfig.parse("nodes=3,faults=none,force=KILL+PARTITION");
 
         List<String> all = strikes(chaotic);
@@ -103,7 +103,7 @@ class SimulationConfigTest {
         List<String> expected = new ArrayList<>(all);
         expected.subList(1, 3).clear();
         assertThat(all).hasSizeGreaterThan(5);
-        int both = Math.min(expected.size(), some.size()); // events are counted, not time: one run may be longer
+        int both = Math.min(expected.size(), some.size()); // Runs are limited by events, so their durations differ.
         assertThat(some.subList(0, both)).isEqualTo(expected.subList(0, both));
     }
 

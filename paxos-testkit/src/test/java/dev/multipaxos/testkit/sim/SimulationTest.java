@@ -6,15 +6,15 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /**
- * A bounded sample of what {@code bin/simulate} runs for hours. {@code -Dsimulation.seeds=N} and {@code -Dsimulation.first=S}
- * choose another one.
+ * Runs a small sample of the seeds that {@code bin/simulate} runs for hours. Use {@code -Dsimulation.seeds=N} and
+ * {@code -Dsimulation.first=S} to select another sample.
  */
 class SimulationTest {
 
     private static final long EVENTS = 10_000;
 
     @Test
-    void no_seed_breaks_safety_and_a_healed_cluster_goes_on() {
+    void no_seed_violates_safety_and_a_healed_cluster_makes_progress() {
         long first = Long.getLong("simulation.first", 1_000_001);
         long seeds = Long.getLong("simulation.seeds", 200);
         Coverage coverage = new Coverage();
@@ -28,14 +28,14 @@ class SimulationTest {
             crashes += result.crashes();
             coverage.add(result.coverage());
         }
-        assertThat(choices).as("the faults must let something be chosen").isGreaterThan(seeds * 20);
+        assertThat(choices).as("values must be chosen despite the faults").isGreaterThan(seeds * 20);
         assertThat(elections).as("leaders must change").isGreaterThan(seeds);
         assertThat(crashes).as("nodes must crash").isGreaterThan(seeds);
-        assertThat(coverage.missing()).as("points that were never hit").isEmpty();
+        assertThat(coverage.missing()).as("coverage points that were never hit").isEmpty();
     }
 
     @Test
-    void the_same_seed_does_the_same_again_and_another_does_not() {
+    void the_same_seed_repeats_a_run_and_another_seed_does_not() {
         for (long seed = 1; seed <= 5; seed++) {
             Result once = new Simulation(seed, SimulationConfig.DEFAULT).run(EVENTS);
             Result again =
@@ -48,14 +48,16 @@ class SimulationTest {
     }
 
     @Test
-    void without_faults_a_leader_stays() {
+    void leadership_is_stable_without_faults() {
         SimulationConfig config = new SimulationConfig(3, 3, List.of());
 
         for (long seed = 1; seed <= 10; seed++) {
             Result result = new Simulation(seed, config).run(EVENTS);
 
             assertThat(result.elections()).as("seed %d", seed).isLessThanOrEqualTo(3);
-            assertThat(result.crashes()).as("crashes but those before the end").isLessThanOrEqualTo(1);
+            assertThat(result.crashes())
+                    .as("crashes, apart from the one at the end of the run")
+                    .isLessThanOrEqualTo(1);
         }
     }
 }

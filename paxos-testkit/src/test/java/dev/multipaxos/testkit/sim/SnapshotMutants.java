@@ -6,18 +6,18 @@ import static dev.multipaxos.testkit.sim.Mutant.storage;
 
 import java.util.List;
 
-/** Bugs in what stands for the beginning of the log: snapshots, and a journal that goes on without its oldest part. */
+/** Bugs in snapshots and in journal truncation. */
 final class SnapshotMutants {
 
     private SnapshotMutants() {}
 
-    /** What a snapshot holds, and what is made of it. */
+    /** Bugs in writing and restoring a snapshot. */
     static List<Mutant> taking() {
         return List.of(
                 runtime(
                         "snapshot/Snapshots",
                         "TRIM_BEFORE_SNAPSHOT",
-                        "the log goes before the snapshot is durable",
+                        "the log is truncated before the snapshot is durable",
                         "        apply.capture(job::write, repair.isRunning() ? -1 : view.slot());",
                         "        trim.installed(apply.executedUpTo());\n        trim.trim();\n"
                                 + "        apply.capture(job::write, repair.isRunning() ? -1 : view.slot());"),
@@ -30,26 +30,26 @@ final class SnapshotMutants {
                 runtime(
                         "session/Sessions",
                         "ANSWERS_NOT_RESTORED",
-                        "a restored table has the sessions without what was answered in them",
+                        "a restored session table lacks the stored results",
                         "            session.put(before, answer.answer());\n",
                         ""),
                 runtime(
                         "session/Sessions",
                         "SESSIONS_RESTORED_BACKWARDS",
-                        "a restored table takes the session that was idle longest for the one last used",
+                        "a restored session table has its least-recently-used order reversed",
                         "read.values().forEach(byLastUse::add);",
                         "List<Session> backwards = new ArrayList<>(read.values());"
                                 + " java.util.Collections.reverse(backwards); backwards.forEach(byLastUse::add);"),
                 runtime(
                         "session/Sessions",
                         "RESTORED_ANSWERS_NOT_COUNTED",
-                        "behind a snapshot the answers that it held count nothing",
+                        "the results that are restored from a snapshot do not count towards the size limit",
                         "        logTimeMillis = header.logTimeMillis();\n        countAnswers();",
                         "        logTimeMillis = header.logTimeMillis();"),
                 runtime(
                                 "session/Sessions",
                                 "LOG_TIME_NOT_RESTORED",
-                                "behind a snapshot the time of the log begins anew",
+                                "log time is not restored from a snapshot",
                                 "byLastUse::add);\n        logTimeMillis = header.logTimeMillis();",
                                 "byLastUse::add);")
                         .foundBy(
@@ -57,7 +57,7 @@ final class SnapshotMutants {
                 runtime(
                                 "execution/Applier",
                                 "SNAPSHOT_OF_A_LATER_SLOT",
-                                "a snapshot says that it is of one slot more than is in it",
+                                "a snapshot is labelled with a slot that is one too high",
                                 "captured = snapshots.execution().capture(executed);",
                                 "captured = snapshots.execution().capture(executed + 1);")
                         .foundBy(
@@ -65,40 +65,40 @@ final class SnapshotMutants {
                 runtime(
                                 "execution/SnapshotRestorer",
                                 "SNAPSHOT_NOT_VERIFIED",
-                                "the state machine reads a snapshot of which nobody knows that it is whole",
+                                "the state machine restores a snapshot whose integrity has not been" + " verified",
                                 "            SnapshotStore.verify(reader);\n            SnapshotInput",
                                 "            SnapshotInput")
                         .foundBy("runtime.ApplierTest.a_damaged_snapshot_is_not_restored_and_changes_nothing"),
                 storage(
                                 "SnapshotLayout",
                                 "CHUNK_CRC_NOT_CHECKED",
-                                "what the disk has of a snapshot is believed",
+                                "the checksums of snapshot chunks are not checked",
                                 "&& chunk.getInt(stored) == crc(number, chunk, stored);",
                                 "&& chunk.getInt(stored) != crc(number, chunk, stored) + 1;")
                         .foundBy("storage.SnapshotRotTest.a_bit_that_is_flipped_anywhere"),
                 storage(
                                 "SnapshotWriter",
                                 "SNAPSHOT_NOT_FORCED",
-                                "a snapshot gets its name before it is durable",
+                                "a snapshot file is renamed before its contents are durable",
                                 "            file.force(true);\n            file.close();",
                                 "            file.close();")
                         .foundBy("storage.SnapshotCrashTest.small_snapshots_replace_each_other"),
                 storage(
                                 "FileSnapshots",
                                 "SNAPSHOT_NAME_NOT_SYNCED",
-                                "a snapshot counts before its name is durable",
+                                "a snapshot is committed before its file name is durable",
                                 "            disk.syncDirectory();\n        } catch (IOException e) {\n            delete(name);",
                                 "            disk.list();\n        } catch (IOException e) {\n            delete(name);")
                         .foundBy("storage.SnapshotCrashTest.small_snapshots_replace_each_other"));
     }
 
-    /** What is lost with the oldest part of the journal. */
+    /** Bugs that lose state when the journal is truncated. */
     static List<Mutant> trimming() {
         return List.of(
                 runtime(
                                 "journal/JournalWriter",
                                 "PROMISE_NOT_RESTATED",
-                                "what was promised goes with the part of the journal that says it",
+                                "journal truncation loses the promised ballot",
                                 "            restate(standing.promise());\n",
                                 "")
                         .foundBy(
@@ -106,7 +106,7 @@ final class SnapshotMutants {
                 runtime(
                                 "journal/JournalWriter",
                                 "INSTALL_NOT_RESTATED",
-                                "that the log stands on a member's snapshot goes with the part of the journal that says it",
+                                "journal truncation loses the record of an installed snapshot",
                                 "            restate(standing.snapshot());\n",
                                 "")
                         .foundBy(
@@ -114,7 +114,7 @@ final class SnapshotMutants {
                 runtime(
                                 "journal/JournalWriter",
                                 "MARK_NOT_RESTATED",
-                                "how far the log is chosen goes with the part of the journal that says it",
+                                "journal truncation loses the record of the chosen prefix",
                                 "            restate(standing.mark());\n",
                                 "")
                         .foundBy(
@@ -122,7 +122,8 @@ final class SnapshotMutants {
                 runtime(
                                 "journal/JournalWriter",
                                 "PINS_NOT_RESTATED",
-                                "whose storage is whose, and that this one may vote, goes with the part of the journal that says it",
+                                "journal truncation loses the peers' storage ids and the record that this"
+                                        + " storage may vote",
                                 "for (RuntimeRecord record : standing.notes()) {",
                                 "for (RuntimeRecord record : List.<RuntimeRecord>of()) {")
                         .foundBy(
@@ -130,7 +131,8 @@ final class SnapshotMutants {
                 runtime(
                                 "journal/JournalWriter",
                                 "RESTATED_WHERE_IT_GOES",
-                                "what is said again may lie in the part of the journal that goes",
+                                "the records that are appended again before a truncation may themselves be"
+                                        + " truncated",
                                 "restatedFrom = storage.durablePosition();",
                                 "restatedFrom = 0;")
                         .foundBy(
@@ -138,34 +140,36 @@ final class SnapshotMutants {
                 runtime(
                                 "snapshot/JournalTrim",
                                 "TRIM_UNDER_A_TRANSFER",
-                                "the log goes that the receiver of a snapshot will need behind it",
+                                "journal truncation deletes the slots that the receiver of a snapshot will"
+                                        + " need next",
                                 "lowestNeeded.applyAsLong(held) - 1)",
                                 "Long.MAX_VALUE)")
                         .pendingAs("who lacks what follows its snapshot gets another one: no check counts how often"),
                 storage(
                                 "Trimmer",
                                 "TRIM_NOT_IN_THE_MANIFEST",
-                                "segments are deleted that the manifest goes on to name",
+                                "segments are deleted while the manifest still lists them",
                                 "        directory.replaceManifest(now.without(count, start, points, durable));\n",
                                 "")
                         .foundBy(
                                 "storage.TrimTest.a_manifest_that_cannot_be_written_fails_the_storage_and_nothing_is_deleted"));
     }
 
-    /** What a member's snapshot must leave alone, and what it must change. */
+    /** Bugs in installing a snapshot from another member. */
     static List<Mutant> installing() {
         return List.of(
                 core(
                                 "Replay",
                                 "SNAPSHOT_TAKES_PROMISE",
-                                "a snapshot brings the promise of its sender, here none, in place of this node's own",
+                                "installing a snapshot resets the promised ballot",
                                 "excused = Math.max(excused, snapshot.slot());",
                                 "excused = Math.max(excused, snapshot.slot());\n            promised = Ballot.ZERO;")
                         .foundBy("core.ReplayTest.a_snapshot_that_was_installed_leaves_what_was_promised_as_it_was"),
                 core(
                                 "Replay",
                                 "VOTE_BELOW_AN_INSTALL_EXECUTED",
-                                "where an installed snapshot is lost, what was voted for before it is executed in its place",
+                                "if an installed snapshot is lost, the older votes for its slots are"
+                                        + " executed instead",
                                 "            forgetVotesUpTo(snapshot.slot());\n",
                                 "")
                         .foundBy(
@@ -173,7 +177,8 @@ final class SnapshotMutants {
                 core(
                                 "Replica",
                                 "LEADS_ON_OVER_AN_INSTALL",
-                                "a leader goes on that cannot know whether its own proposal was chosen",
+                                "a leader does not step down when it installs a snapshot that hides whether"
+                                        + " its proposal was chosen",
                                 "if (proposer.hasProposedUpTo(upTo)) {",
                                 "if (upTo < 0) {")
                         .foundBy(
@@ -181,14 +186,14 @@ final class SnapshotMutants {
                 core(
                                 "Learner",
                                 "INSTALL_NOT_RECORDED",
-                                "the journal does not say that a snapshot stands for what it lacks",
+                                "the installation of a snapshot is not recorded in the journal",
                                 "effects.append(new Record.Installed(slot));",
                                 "")
                         .foundBy("core.InstalledTest.a_follower_goes_on_behind_the_end_of_a_snapshot"),
                 core(
                                 "ReplicatedLog",
                                 "INSTALL_DROPS_VOTES_ABOVE",
-                                "a snapshot takes with it what was accepted above its end",
+                                "installing a snapshot drops the votes for later slots",
                                 "held <= Math.min(slot, top); held++) {",
                                 "held <= (slot > base + 1 ? top : Math.min(slot, top)); held++) {")
                         .foundBy(
@@ -196,14 +201,15 @@ final class SnapshotMutants {
                 runtime(
                                 "execution/Applier",
                                 "INSTALLED_TOLD_TOO_LATE",
-                                "that slots are executed shows before it is said that a snapshot stands for them",
+                                "the event loop sees the executed slot of a snapshot before it is notified"
+                                        + " of the installation",
                                 "mailbox.add(new Installed(restored)); // before the number shows it: see EventLoop.turn",
                                 "taken.add(apply -> apply.mailbox.add(new Installed(restored)));")
                         .foundBy("runtime.ApplierTest.the_loop_hears_of_a_snapshot_before_it_sees_its_slot"),
                 runtime(
                                 "execution/Applier",
                                 "SKIPPED_AND_NOT_EXECUTED",
-                                "a call that may have been executed in a skipped slot is told that it was not",
+                                "a call that may have been executed in a skipped slot is reported as not" + " executed",
                                 "        awaiting.skipped(); // before any command is executed behind it\n",
                                 "")
                         .foundBy(
@@ -211,14 +217,14 @@ final class SnapshotMutants {
                 runtime(
                                 "execution/Applier",
                                 "INSTALL_BELOW_SLOT_OUT",
-                                "the state machine is set back to a snapshot that is older than it is",
+                                "the state machine restores a snapshot that is older than its current state",
                                 "if (id.slot() <= executed && !isKept) {",
                                 "if (id.slot() <= 0) {")
                         .foundBy("runtime.ApplierTest.a_snapshot_below_what_is_executed_is_not_restored"),
                 runtime(
                                 "snapshot/SnapshotReceiver",
                                 "ANOTHER_SNAPSHOT_RECEIVED",
-                                "what came of a snapshot is kept though its checksum is not what was offered",
+                                "a received snapshot is kept although its checksum differs from the offered" + " one",
                                 "if (!now.isRight()) {",
                                 "if (!now.isWhole()) {")
                         .foundBy(
@@ -226,7 +232,7 @@ final class SnapshotMutants {
                 runtime(
                                 "snapshot/Incoming",
                                 "PARTS_OF_TWO_SNAPSHOTS",
-                                "parts of whatever snapshot are put together",
+                                "parts of different snapshots are combined",
                                 "if (sender != from || !part.id().equals(name) || part.offset()",
                                 "if (sender != from || part.offset()")
                         .foundBy(

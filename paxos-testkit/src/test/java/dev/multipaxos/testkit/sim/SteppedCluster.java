@@ -37,8 +37,8 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Three whole nodes in one thread, with the real storage on simulated disks, that share a clock. Nothing takes any time but
- * waiting, so that a day passes in seconds.
+ * Three complete nodes that run in one thread, share a simulated clock, and use the real storage on simulated disks.
+ * Time advances only when a test waits, so a simulated day takes seconds.
  */
 final class SteppedCluster {
 
@@ -49,7 +49,7 @@ final class SteppedCluster {
             Timing.defaults().withTick(TICK).withHeartbeat(TICK).withElection(TICK.multipliedBy(4));
     private static final int SEGMENT_BYTES = 64 << 10;
 
-    /** Adds; the answer is the sum after it. */
+    /** Adds each command to a sum and returns the new sum. */
     static class Sum implements StateMachine<Long, Long> {
         long sum;
 
@@ -71,7 +71,7 @@ final class SteppedCluster {
         }
     }
 
-    /** A node, its disk and its end of the network. */
+    /** A node with its disk and its transport. */
     final class Member implements Transport {
         final int id;
         final List<Bytes> toClients = new ArrayList<>();
@@ -90,7 +90,8 @@ final class SteppedCluster {
             this.id = id;
             this.disk = disk;
             this.machine = machine;
-            SplittableRandom random = new SplittableRandom(id + SIZE * restarts); // names of new files differ
+            // New files get different names after each restart.
+            SplittableRandom random = new SplittableRandom(id + SIZE * restarts);
             node = SteppedNode.start(
                     new NodeSettings<>(
                             id,
@@ -125,12 +126,12 @@ final class SteppedCluster {
                     });
         }
 
-        /** {@return how often it read its journal for others} */
+        /** {@return the number of journal reads that this member has performed for other members} */
         long questions() {
             return questions;
         }
 
-        /** {@return why it has stopped; null if it runs} */
+        /** {@return the reason why this member has stopped, or null if it is running} */
         @Nullable
         StorageRefused failure() {
             return failure;
@@ -140,7 +141,7 @@ final class SteppedCluster {
             return requireNonNull(receiver);
         }
 
-        /** Time has passed. */
+        /** Runs one tick of this member. */
         private void tick() throws Exception {
             if (paused) {
                 return;
@@ -155,7 +156,7 @@ final class SteppedCluster {
             });
         }
 
-        /** Does all that it can do now. {@return whether there was anything} */
+        /** Runs one step of each pending task, and returns whether there was any. */
         private boolean work() throws Exception {
             return !paused && whileItRuns(this::workOff);
         }
@@ -170,7 +171,7 @@ final class SteppedCluster {
             }
         }
 
-        /** Nobody reaches it any more. */
+        /** Disconnects this member from all other members. */
         private void unlink() {
             for (Member other : members) {
                 if (other.linked.remove(id) && other.failure == null) {
@@ -309,7 +310,7 @@ final class SteppedCluster {
         this(id -> new Sum());
     }
 
-    /** Each member gets a state machine of its own. */
+    /** Creates a cluster in which each member gets its own state machine from {@code machines}. */
     SteppedCluster(IntFunction<Sum> machines) {
         try {
             for (int id = 1; id <= SIZE; id++) {
@@ -327,12 +328,12 @@ final class SteppedCluster {
         return members.get(id - 1);
     }
 
-    /** {@return what members have said of copies that differ} */
+    /** {@return the divergence reports of all members} */
     List<String> differences() {
         return differences;
     }
 
-    /** A member is killed, and comes back with another version of the application perhaps. */
+    /** Kills a member and restarts it with the given state machine and application version. */
     void restart(int id, Sum machine, int version) throws Exception {
         Member before = member(id);
         restarts++;
@@ -341,7 +342,7 @@ final class SteppedCluster {
         members.set(id - 1, new Member(id, before.disk, machine, version));
     }
 
-    /** Stops a member's process while its clocks run on and its connections stay open. */
+    /** Pauses a member's process. Its clocks keep running and its connections stay open. */
     void pause(int id) {
         member(id).paused = true;
     }
@@ -356,7 +357,7 @@ final class SteppedCluster {
         member(id).unlink();
     }
 
-    /** Time passes at all members. */
+    /** Advances the time at all members. */
     void pass(Duration time) throws Exception {
         for (long left = time.dividedBy(TICK); left > 0; left--) {
             ticks++;
@@ -367,7 +368,7 @@ final class SteppedCluster {
         }
     }
 
-    /** All do what they can do now; no time passes. */
+    /** Runs all pending work without advancing the time. */
     void settle() throws Exception {
         boolean working = true;
         while (working) {
@@ -381,7 +382,7 @@ final class SteppedCluster {
         }
     }
 
-    /** Proposes at a member, and waits for so long. */
+    /** Proposes a command at a member, and advances the time until the call completes or its deadline has passed. */
     CompletableFuture<Long> propose(int id, long delta, Duration deadline) throws Exception {
         CompletableFuture<Long> call = member(id).node.propose(delta, deadline);
         for (long left = deadline.dividedBy(TICK) + 2; left > 0 && !call.isDone(); left--) {

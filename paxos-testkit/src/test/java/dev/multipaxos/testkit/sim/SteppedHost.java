@@ -28,7 +28,7 @@ import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** A machine with a disk, on which a real host runs life after life. Each step of each of its threads is an event. */
+/** A simulated machine with a disk, which runs a real host across restarts. Each step of a host thread is one event. */
 final class SteppedHost {
 
     static final String LOOP = "loop";
@@ -51,7 +51,7 @@ final class SteppedHost {
     private final Map<Integer, Ledger.Commit> stores = new TreeMap<>();
     private @Nullable Life life;
     private boolean powerWillFail;
-    private boolean lackedRoom; // in this life
+    private boolean lackedRoom; // This is reset at each restart.
     private boolean isGone;
 
     SteppedHost(SteppedHosts world, int id, @Nullable Joining joining) {
@@ -87,7 +87,10 @@ final class SteppedHost {
         return new Ledger.Stored(world.witness, opens(name), found, commit -> stores.put(number, commit));
     }
 
-    /** {@return the id of the group for which a state machine is made; 0 if it only tries a snapshot} */
+    /**
+     * {@return the id of the group whose state machine is being created, or 0 if the state machine only verifies a
+     * snapshot}
+     */
     private int opens(String name) {
         for (HostedGroup<?, ?, ?> group : runtime().groups()) {
             if (group.entry().name().equals(name) && group.running() == null) {
@@ -108,26 +111,26 @@ final class SteppedHost {
         return life != null;
     }
 
-    /** {@return whether it will never run again: it was removed, or its storage refuses to open} */
+    /** {@return whether the host will never run again, because it was removed or its storage refuses to open} */
     boolean isGone() {
         return isGone;
     }
 
     HostRuntime runtime() {
-        return requireNonNull(life, "it is down").runtime;
+        return requireNonNull(life, "the host is down").runtime;
     }
 
     HostCalls calls() {
         return runtime().calls();
     }
 
-    /** {@return a group, if it runs here} */
+    /** {@return the ledger group with the given name, or null if it does not run on this host} */
     HostedGroup.@Nullable Open<Ledger, Long, Long> open(String name) {
         HostedGroup<Ledger, Long, Long> group = isUp() ? calls().find(typeOf(name), name) : null;
         return group == null ? null : group.running();
     }
 
-    /** {@return a group of any type, if it runs here} */
+    /** {@return the group of any type with the given name, or null if it does not run on this host} */
     HostedGroup.@Nullable Open<?, ?, ?> running(String name) {
         GroupEntry entry = isUp() ? runtime().catalog().group(name) : null;
         for (GroupType<?, ?, ?> type : allTypes()) {
@@ -144,11 +147,13 @@ final class SteppedHost {
     }
 
     Ledger ledger(String name) {
-        return requireNonNull(open(name), "it does not run").machine();
+        return requireNonNull(open(name), "the group does not run on this host").machine();
     }
 
     Replica replica(String name) {
-        return requireNonNull(open(name), "it does not run").node().replica();
+        return requireNonNull(open(name), "the group does not run on this host")
+                .node()
+                .replica();
     }
 
     GroupType<Ledger, Long, Long> typeOf(String name) {
@@ -156,12 +161,12 @@ final class SteppedHost {
         return type(entry == null ? Ledger.Kind.SMALL : Ledger.Kind.valueOf(entry.type()));
     }
 
-    /** {@return the durable end of its journal} */
+    /** {@return the durable end of the host's journal} */
     long position() {
         return requireNonNull(life).files.durablePosition();
     }
 
-    /** {@return the names of its files that begin so} */
+    /** {@return the names of the host's files that start with the prefix} */
     List<String> files(String prefix) {
         return disk.list().stream().filter(name -> name.startsWith(prefix)).toList();
     }
@@ -170,7 +175,7 @@ final class SteppedHost {
         return files("journal-").stream().filter(name -> name.endsWith(".log")).toList();
     }
 
-    /** {@return whether a write of this life has failed for want of room} */
+    /** {@return whether a write has failed for lack of disk space since the last start} */
     boolean hasLackedRoom() {
         return lackedRoom;
     }
@@ -180,7 +185,7 @@ final class SteppedHost {
         return "host " + id;
     }
 
-    // ---- what happens to it
+    // ---- lifecycle and faults
 
     void start() {
         if (isUp() || isGone) {
@@ -226,13 +231,13 @@ final class SteppedHost {
         });
     }
 
-    /** The process dies. What it has written stays, and its connections end. */
+    /** Kills the process. Its writes survive, and its connections are closed. */
     void kill() {
         end("is killed");
         world.network.hangUp(id);
     }
 
-    /** Any part of what was not forced is lost, and nobody is told. */
+    /** Cuts the power. Any write that was not synced may be lost, and the other hosts are not notified. */
     void losePower() {
         end("loses power");
         disk.losePower(world.random);
@@ -268,12 +273,12 @@ final class SteppedHost {
         return List.copyOf(requireNonNull(life).workers.keySet());
     }
 
-    /** One thread does nothing for a while. */
+    /** Stalls one thread for the given time. */
     void stall(String thread, Duration time) {
         requireNonNull(requireNonNull(life).workers.get(thread)).stalledUntil = world.nanoTime() + time.toNanos();
     }
 
-    /** The storage looks through its files for damage. */
+    /** Makes the storage scan all its files for corruption. */
     void scrub() {
         FileStorage files = requireNonNull(life).files;
         guarded(() -> {
@@ -322,7 +327,7 @@ final class SteppedHost {
         if (cause instanceof PaxosException.StorageRefused refused
                 && refused.reason() == PaxosException.StorageRefused.Reason.REMOVED) {
             isGone = true;
-            world.witness.check(world.isRetired(id), "host %d is removed, and was not retired", id);
+            world.witness.check(world.isRetired(id), "host %d was removed without being retired", id);
         } else {
             judge("host " + id + " stops", cause);
             isGone = !isUp() && disk.isFound(cause);
@@ -330,7 +335,7 @@ final class SteppedHost {
         kill();
     }
 
-    /** Nothing may stop but for what was done to it. */
+    /** Reports a violation unless an injected fault explains why a host or group has stopped. */
     private void judge(String what, Throwable failure) {
         world.note(what + ": " + failure);
         for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
@@ -418,7 +423,7 @@ final class SteppedHost {
             }
         }
 
-        /** Stands for a thread: it takes its next step a random time after there is one. */
+        /** Simulates a thread. When it has work, it runs its next step after a random delay. */
         private final class Worker {
             private final long delayNanosMax;
             private final BooleanSupplier hasWork;

@@ -31,7 +31,7 @@ import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/** Whole hosts in one thread and in simulated time. All that happens follows from the seed and from the calls. */
+/** Runs complete hosts in one thread and in simulated time. The seed and the test's calls determine the entire run. */
 final class SteppedHosts implements TimeSource {
 
     static final Duration PATIENCE = Duration.ofSeconds(30);
@@ -49,11 +49,11 @@ final class SteppedHosts implements TimeSource {
     final HostWitness witness = new HostWitness();
     final HostNetwork network = new HostNetwork(this);
 
-    // A host reads these when it starts.
+    // A host reads these settings when it starts.
     Timing timing = Timing.defaults();
     Limits limits = Limits.defaults().withAlpha(16).withRing(64).withMemoryBytes(256 << 20);
     int segmentBytes = 64 << 10;
-    List<GroupType<?, ?, ?>> otherTypes = List.of(); // beside the ledgers
+    List<GroupType<?, ?, ?>> otherTypes = List.of(); // The group types in addition to the ledgers.
     Retention retention = Retention.defaults().withSnapshotEveryBytes(64 << 10).withKeepBytes(0);
 
     private final List<SteppedHost> hosts = new ArrayList<>();
@@ -99,29 +99,30 @@ final class SteppedHosts implements TimeSource {
         nowNanos = Math.max(nowNanos, until);
     }
 
-    /** The step that is under way takes time. */
+    /** Advances the clock without running events, as if the current step took this long. */
     void spend(Duration time) {
         nowNanos += time.toNanos();
     }
 
-    /** Lets time pass until something is true, and fails if that takes too long. */
+    /** Advances the time until the condition holds, and fails if it does not hold within the limit. */
     void await(String what, Duration within, BooleanSupplier isTrue) {
         long until = nowNanos + within.toNanos();
         while (!isTrue.getAsBoolean()) {
             if (nowNanos >= until) {
-                throw new AssertionError("not within " + within.toMillis() + " ms: " + what + "\n" + this);
+                throw new AssertionError(
+                        "timed out after " + within.toMillis() + " ms waiting until " + what + "\n" + this);
             }
             pass(timing.tick());
         }
     }
 
     <T> T await(CompletableFuture<T> call) {
-        await("a call ends", PATIENCE, call::isDone);
+        await("a call completes", PATIENCE, call::isDone);
         return call.join();
     }
 
     void awaitRest() {
-        await("all groups rest", PATIENCE, this::allRest);
+        await("all groups are quiescent", PATIENCE, this::allRest);
     }
 
     boolean allRest() {
@@ -138,7 +139,7 @@ final class SteppedHosts implements TimeSource {
 
     // ---- hosts
 
-    /** Starts so many founders, and waits until the catalog has them all. */
+    /** Bootstraps the given number of hosts, and waits until the catalog lists all of them. */
     void found(int count) {
         founders = count;
         for (int id = 1; id <= count; id++) {
@@ -146,7 +147,7 @@ final class SteppedHosts implements TimeSource {
         }
         hosts.forEach(SteppedHost::start);
         await(
-                "the hosts are founded",
+                "the hosts are bootstrapped",
                 PATIENCE,
                 () -> hosts.stream()
                         .allMatch(host -> host.runtime().catalog().hosts().size() == count));
@@ -162,7 +163,7 @@ final class SteppedHosts implements TimeSource {
         return "host" + id + ":1";
     }
 
-    /** Starts one more host, with what one that runs would have told it. */
+    /** Starts an additional host, with the join information that a running host would have sent it. */
     SteppedHost join() {
         int id = hosts.size() + 1;
         Bytes founding = FoundingRecordCodec.encode(
@@ -181,7 +182,7 @@ final class SteppedHosts implements TimeSource {
         return at.calls().retire(id);
     }
 
-    /** {@return whether anybody has asked for a host to be retired} */
+    /** {@return whether the retirement of the host has been requested} */
     boolean isRetired(int id) {
         return retired.contains(id);
     }
@@ -198,7 +199,7 @@ final class SteppedHosts implements TimeSource {
         return hosts.stream().filter(SteppedHost::isUp).toList();
     }
 
-    /** {@return the catalog of the host that has executed most of it} */
+    /** {@return the most up-to-date catalog among the running hosts} */
     Catalog catalog() {
         return up().stream()
                 .map(SteppedHost::runtime)
@@ -210,7 +211,7 @@ final class SteppedHosts implements TimeSource {
 
     // ---- groups
 
-    /** Creates a group on three hosts, and waits for its leader. {@return its id} */
+    /** Creates a group on three hosts, waits for its leader, and returns the group's id. */
     int create(Ledger.Kind kind, String name) {
         SteppedHost at = up().get(0);
         int id = await(at.calls().create(at.type(kind), name, 3));
@@ -218,25 +219,25 @@ final class SteppedHosts implements TimeSource {
         return id;
     }
 
-    /** Creates small groups on three hosts each, and waits until they rest. {@return their names} */
+    /** Creates small groups on three hosts each, waits until they are quiescent, and returns their names. */
     List<String> createMany(int count) {
         List<String> names = IntStream.range(0, count).mapToObj(i -> "g" + i).toList();
         names.stream()
                 .map(name -> host(1).calls().create(host(1).type(Ledger.Kind.SMALL), name, 3))
                 .toList()
                 .forEach(this::await);
-        await("all have leaders", PATIENCE, () -> names.stream().allMatch(name -> leader(name) != 0));
+        await("all groups have leaders", PATIENCE, () -> names.stream().allMatch(name -> leader(name) != 0));
         awaitRest();
         return names;
     }
 
-    /** Has a host lead a group. */
+    /** Makes a host the preferred leader of a group, and waits until it leads. */
     void lead(int host, String name) {
         await(host(host).calls().prefer(name, host));
         await("the preferred host leads", elections(20), () -> leader(name) == host);
     }
 
-    /** {@return the host whose member leads a group with the highest ballot; 0 if none leads} */
+    /** {@return the host of the group's leader with the highest ballot, or 0 if the group has no leader} */
     int leader(String name) {
         Ballot highest = Ballot.ZERO;
         for (SteppedHost host : hosts) {
@@ -260,7 +261,7 @@ final class SteppedHosts implements TimeSource {
         return call(host(at), name, deadline, witness::read);
     }
 
-    /** Calls as a {@code PaxosGroup} does. */
+    /** Makes a call in the same way as a {@code PaxosGroup}. */
     private static CompletableFuture<Long> call(
             SteppedHost at,
             String name,
@@ -270,7 +271,7 @@ final class SteppedHosts implements TimeSource {
         return open == null ? at.calls().whenOpen(at.typeOf(name), name, deadline, call) : call.apply(open, deadline);
     }
 
-    /** Has a group choose commands until a host's journal has grown by so many segments. */
+    /** Proposes commands to a group until the host's journal has grown by the given number of segments. */
     void write(int at, String name, int segments) {
         long until = host(at).position() + (long) segments * segmentBytes;
         while (host(at).position() < until) {
@@ -284,7 +285,7 @@ final class SteppedHosts implements TimeSource {
         for (SteppedHost host : up()) {
             HostStatus status = host.runtime().status();
             text.append(String.format(
-                    "host %d of %s, in touch with %s, %d calls, catalog %s%n",
+                    "host %d of %s, reachable hosts %s, %d pending calls, catalog %s%n",
                     host.id,
                     status.hosts(),
                     status.inTouch(),
@@ -299,7 +300,7 @@ final class SteppedHosts implements TimeSource {
         HostedGroup.Open<?, ?, ?> open = group.running();
         GroupEntry entry = group.entry();
         List<String> members = entry.placements().stream()
-                .map(one -> one.member() + (one.leaving() ? " leaves" : ""))
+                .map(one -> one.member() + (one.leaving() ? " (leaving)" : ""))
                 .toList();
         Object state = open == null ? group.failure() : open.node().replica();
         return String.format(

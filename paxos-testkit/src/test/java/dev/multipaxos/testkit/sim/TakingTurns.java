@@ -6,8 +6,8 @@ import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
 
 /**
- * A simulated disk for several threads: what they do to it and to its files happens one after the other. The simulator
- * has one thread, so its disk needs no lock.
+ * Makes a simulated disk thread-safe by serializing all calls to the disk and its files. The simulator has only one
+ * thread, so the disk has no lock of its own.
  */
 final class TakingTurns {
 

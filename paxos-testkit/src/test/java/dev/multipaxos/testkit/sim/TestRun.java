@@ -9,7 +9,10 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 
-/** Runs one test, whatever the seed. It needs no more of JUnit than what is done before and after each. */
+/**
+ * Runs one test method and ignores the seed. The only supported JUnit features are {@code BeforeEach} and {@code
+ * AfterEach}.
+ */
 final class TestRun implements LongFunction<@Nullable String> {
 
     private final Class<?> tests;
@@ -36,12 +39,11 @@ final class TestRun implements LongFunction<@Nullable String> {
         } catch (InvocationTargetException e) {
             return tests.getSimpleName() + "." + method + ": " + e.getCause();
         } catch (ReflectiveOperationException e) {
-            throw new IllegalStateException(
-                    "no test " + method + " in " + tests + " that can be run without an argument", e);
+            throw new IllegalStateException("no test " + method + " without parameters in " + tests, e);
         }
     }
 
-    /** What a superclass does comes first. */
+    /** Runs the {@code BeforeEach} methods, those of superclasses first. */
     private static void before(Class<?> type, Object instance) throws ReflectiveOperationException {
         if (type != Object.class) {
             before(type.getSuperclass(), instance);
@@ -49,7 +51,7 @@ final class TestRun implements LongFunction<@Nullable String> {
         }
     }
 
-    /** What a superclass does comes last. */
+    /** Runs the {@code AfterEach} methods, those of superclasses last. */
     private static void after(Class<?> type, Object instance) throws ReflectiveOperationException {
         if (type != Object.class) {
             all(AfterEach.class, type, instance);

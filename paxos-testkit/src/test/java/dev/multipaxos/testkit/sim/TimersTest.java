@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import org.junit.jupiter.api.Test;
 
 /**
- * {@link ObservedMachine} and {@link SessionRulebook} see to it that timers and ended sessions are told everywhere in
- * the same slots.
+ * Runs a workload with timers and sessions. {@link ObservedMachine} and {@link SessionRulebook} check that all nodes
+ * deliver timers and session ends in the same slots.
  */
 class TimersTest {
 
@@ -14,7 +14,7 @@ class TimersTest {
     private static final long EVENTS = 6_000;
 
     @Test
-    void timers_and_ended_sessions_come_in_the_same_slots_whatever_goes_wrong() {
+    void timers_and_session_ends_are_delivered_in_the_same_slots_on_all_nodes_despite_faults() {
         long timers = 0;
         long ended = 0;
         for (long seed = 1; seed <= SEEDS; seed++) {

@@ -18,7 +18,7 @@ import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** What the witness asks of a snapshot that the journal speaks of, and what it cannot ask of a disk that was damaged. */
+/** Tests the invariants for a snapshot that the journal refers to, and their exceptions for a corrupt disk. */
 class WitnessedSnapshotTest {
     private static final int GROUP = 1;
     private static final long SLOT = 5;
@@ -35,10 +35,10 @@ class WitnessedSnapshotTest {
             new Load<>(new Registers(), 0, new SplittableRandom(1), () -> 0),
             new Observer(3));
     private final SplittableRandom ids = new SplittableRandom(2);
-    private @Nullable SnapshotStore unwitnessed; // of the last start
+    private @Nullable SnapshotStore unwitnessed; // The unchecked snapshot store of the last start.
 
     @Test
-    void that_a_snapshot_is_installed_is_not_said_before_it_is_durable() throws StorageException {
+    void recording_an_installed_snapshot_before_it_is_durable_is_a_violation() throws StorageException {
         DurableStorage storage = start();
         storage.replay(NOTHING);
 
@@ -48,14 +48,20 @@ class WitnessedSnapshotTest {
                 .hasMessageEndingWith("none");
     }
 
-    /** The power fails in the middle of the force, which nobody hears of; the snapshot is lost then, too, since the disk lied. */
+    /**
+     * The power fails during the fsync, so the record may survive unacknowledged. The snapshot is lost, because the
+     * disk dropped a write.
+     */
     @Test
-    void what_was_said_of_a_snapshot_is_found_without_it_where_the_disk_lost_it() throws StorageException {
+    void an_install_record_that_survives_without_its_snapshot_is_allowed_if_the_disk_lost_the_snapshot()
+            throws StorageException {
         int found = 0;
         for (long seed = 1; seed <= 10; seed++) {
             found += new WitnessedSnapshotTest().losesBothPowerAndSnapshot(new SplittableRandom(seed));
         }
-        assertThat(found).as("disks that had what was never forced").isBetween(1, 9);
+        assertThat(found)
+                .as("disks that kept the record although its fsync never completed")
+                .isBetween(1, 9);
     }
 
     private int losesBothPowerAndSnapshot(SplittableRandom random) throws StorageException {
@@ -74,7 +80,7 @@ class WitnessedSnapshotTest {
         restarted.replay(NOTHING);
 
         if (facts.keptUnforced() > 0) {
-            sayInstalled(restarted); // again, behind what is trimmed
+            sayInstalled(restarted); // The record is appended again, as before a truncation.
         } else {
             assertThatThrownBy(() -> sayInstalled(restarted)).hasMessageStartingWith("durable before said");
         }
@@ -82,7 +88,7 @@ class WitnessedSnapshotTest {
     }
 
     @Test
-    void a_snapshot_that_was_durable_is_found_by_the_next_start() throws IOException {
+    void a_durable_snapshot_that_is_missing_at_the_next_start_is_a_violation() throws IOException {
         start().replay(NOTHING);
         makeSnapshot();
         disk.release();
@@ -118,7 +124,7 @@ class WitnessedSnapshotTest {
         return storage;
     }
 
-    /** As from a member; what is in it is not looked at. */
+    /** Stores a snapshot as if it came from another member. Its content is not checked. */
     private void makeSnapshot() throws StorageException {
         try (SnapshotStore.Writer writer = requireNonNull(unwitnessed).create(GROUP, SLOT)) {
             writer.write(CONTENT, 0, CONTENT.length);
