@@ -32,7 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Verifies and opens backups whose files are damaged, cut, missing or forged. */
+/** Verifies and opens backups whose files are corrupt, truncated, missing or forged. */
 class BackupFilesTest {
     private static final BackupKeys KEYS = new OneKey("2026", 7, false);
 
@@ -99,9 +99,9 @@ class BackupFilesTest {
     }
 
     @Test
-    void an_encrypted_backup_that_is_edited_with_valid_checksums_is_refused() throws IOException {
+    void an_encrypted_backup_that_is_edited_and_given_valid_checksums_is_refused() throws IOException {
         Path file = samples(true).backup(10);
-        byte[] original = Files.readAllBytes(file); // header, three parts, authenticated end, end
+        byte[] original = Files.readAllBytes(file); // Header, three parts, authenticated end, end.
         forge(file, original, parts -> {});
         assertThat(BackupReport.verify(file, KEYS).isIntact()).isTrue();
         List<Consumer<List<byte[]>>> edits = List.of(
@@ -124,7 +124,7 @@ class BackupFilesTest {
     }
 
     @Test
-    void a_missing_or_wrong_key_is_named_and_not_reported_as_damage() throws IOException {
+    void a_missing_or_wrong_key_is_reported_by_name_and_not_as_corruption() throws IOException {
         Path file = samples(true).backup(10);
         assertThatThrownBy(() -> Restoration.ofBackup(file)).hasMessageContaining("is encrypted with key '2026'");
         assertThatThrownBy(() -> Restoration.ofEncryptedBackup(file, new OneKey("2027", 7, false)))
@@ -152,7 +152,7 @@ class BackupFilesTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void a_last_log_that_is_damaged_cut_or_deleted_is_a_shortfall(boolean encrypted) throws IOException {
+    void a_corrupt_truncated_or_deleted_last_log_is_reported_as_a_shortfall(boolean encrypted) throws IOException {
         samples(encrypted).all();
         assertThat(open().trouble()).isEmpty();
         assertThat(BackupReport.verify(place, null).problems()).isEmpty();
@@ -166,7 +166,7 @@ class BackupFilesTest {
             Files.write(log, Arrays.copyOf(whole, at));
             assertShort();
         }
-        samples(encrypted).log(21, 29); // cut between two parts
+        samples(encrypted).log(21, 29); // Truncated at a part boundary.
         assertShort();
         Files.delete(log);
         assertShort();
@@ -192,7 +192,7 @@ class BackupFilesTest {
 
     @ParameterizedTest
     @ValueSource(ints = {0, 20, -20})
-    void one_damaged_file_does_not_hide_the_intact_ones(int offset) throws IOException {
+    void one_corrupt_file_does_not_hide_the_intact_files(int offset) throws IOException {
         BackupDirectory directory = new BackupDirectory(place);
         for (Path file : List.of(directory.backup(10), directory.log(11), directory.backup(20))) {
             samples(false).all();
@@ -251,7 +251,7 @@ class BackupFilesTest {
     }
 
     @Test
-    void the_old_membership_of_founders_founds_the_same_quorum_system_again() {
+    void the_old_membership_reproduces_the_quorum_system_of_the_bootstrap_configuration() {
         Membership three = Membership.of(List.of(new Member(1, ""), new Member(2, ""), new Member(3, "")));
         Membership zoned = three.withZones("a=1", "b=2", "c=3");
         for (Membership founders : List.of(three, three.withQuorums(2, 2), zoned, zoned.withQuorums(3, 1))) {
@@ -260,7 +260,7 @@ class BackupFilesTest {
         }
     }
 
-    /** Commit e922fe5f wrote the files of format 1. */
+    /** The files of format 1 were written by commit e922fe5f. */
     @ParameterizedTest
     @ValueSource(strings = {"format-1", "format-2"})
     void golden_files_of_each_format_can_be_read(String format) throws IOException {

@@ -7,7 +7,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Lag and stalls of a continuous backup, with a clock that the test controls. */
+/** Tests how lag and stalls of a continuous backup are reported, with a clock that the test controls. */
 class LagMonitorTest implements FollowListener {
     private final List<String> events = new ArrayList<>();
     private FollowStatus last = new FollowStatus(0, 0, Duration.ZERO, "");
@@ -33,7 +33,7 @@ class LagMonitorTest implements FollowListener {
     }
 
     @Test
-    void an_idle_cluster_that_confirms_is_no_stall() {
+    void an_idle_cluster_that_keeps_confirming_its_slot_is_not_a_stall() {
         for (int i = 0; i < 100; i++) {
             monitor.confirmed(5, millis);
             pass(1);
@@ -43,7 +43,7 @@ class LagMonitorTest implements FollowListener {
     }
 
     @Test
-    void a_copy_that_stays_below_the_confirmed_slot_is_reported_every_minute_until_it_resumes() {
+    void a_backup_stuck_below_the_confirmed_slot_is_reported_every_minute_until_it_resumes() {
         pass(1);
         monitor.confirmed(9, millis);
         pass(9);
@@ -62,7 +62,7 @@ class LagMonitorTest implements FollowListener {
     }
 
     @Test
-    void a_member_that_sends_nothing_and_has_no_quorum_is_a_stall() {
+    void a_source_member_without_new_slots_and_without_a_quorum_is_reported_as_a_stall() {
         monitor.chosen(5);
         pass(11);
         assertThat(last.stall()).contains("no quorum confirms");

@@ -21,13 +21,13 @@ import javax.crypto.SecretKey;
 import javax.crypto.spec.SecretKeySpec;
 import org.jspecify.annotations.Nullable;
 
-/** Writes the files of a backup directory without a cluster. Slot N has the log time of N seconds. */
+/** Writes the files of a backup directory without a cluster. The log time of slot N is N seconds. */
 record SampleBackups(BackupDirectory directory, @Nullable BackupKeys keys) {
     static final String SECRET = "card 4000-1234";
     static final FoundingRecord FOUNDING =
             new FoundingRecord(1, 1024, 1 << 20, 4 << 20, "majority", 1, 1, List.of(new Founder(1, "db1:7001")));
 
-    /** One key, all of whose bytes are equal. */
+    /** A single key, in which every byte has the same value. */
     record OneKey(String current, int filling, boolean requiresEncryption) implements BackupKeys {
         @Override
         public @Nullable SecretKey key(String id) {

@@ -30,7 +30,7 @@ class BackoffTest {
     }
 
     @Test
-    void jitter_covers_the_upper_half_of_the_delay_and_nothing_else() {
+    void jitter_covers_exactly_the_upper_half_of_the_delay() {
         assertThat(LongStream.range(0, 1_000).map(i -> Backoff.jitter(4)).distinct())
                 .containsExactlyInAnyOrder(2L, 3L, 4L);
         assertThat(Backoff.jitter(0)).isZero();

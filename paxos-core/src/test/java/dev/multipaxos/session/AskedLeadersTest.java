@@ -11,7 +11,7 @@ class AskedLeadersTest {
     private final AskedLeaders leaders = new AskedLeaders(7);
 
     @Test
-    void what_is_cancelled_is_over_as_soon_as_each_leader_has_let_go_of_it() {
+    void a_cancelled_change_ends_as_soon_as_every_leader_has_dropped_it() {
         leaders.ask(1);
         leaders.ask(2);
         assertThat(leaders.isOver(false, 0)).isFalse();
@@ -23,7 +23,7 @@ class AskedLeadersTest {
     }
 
     @Test
-    void whoever_cancels_does_not_wait_for_a_leader_that_is_gone() {
+    void cancellation_waits_only_five_seconds_for_an_unresponsive_leader() {
         leaders.ask(1);
         assertThat(leaders.isOver(true, 100 * SECOND)).isFalse();
         assertThat(leaders.isOver(true, 104 * SECOND)).isFalse();
@@ -32,7 +32,7 @@ class AskedLeadersTest {
     }
 
     @Test
-    void they_are_named_in_a_sentence() {
+    void to_string_lists_the_leaders_as_the_start_of_a_sentence() {
         leaders.ask(3);
         assertThat(leaders).hasToString("node 3 was");
         leaders.ask(1);

@@ -38,12 +38,14 @@ class ClientSessionTest {
     }
 
     @Test
-    void every_try_to_open_a_session_has_one_nonce_and_the_first_answer_counts() {
+    void all_attempts_to_open_a_session_use_one_nonce_and_the_first_response_wins() {
         Command first = session.ask(nonces::incrementAndGet, 0);
         Command again = session.ask(nonces::incrementAndGet, 1);
 
         assertThat(again).isEqualTo(first);
-        assertThat(session.opened(first.session() - 1, 7)).as("somebody else's").isFalse();
+        assertThat(session.opened(first.session() - 1, 7))
+                .as("the response to another client's nonce")
+                .isFalse();
         assertThat(session.hasRoom()).isFalse();
         assertThat(session.opened(first.session(), 7)).isTrue();
         assertThat(session.opened(again.session(), 8)).isFalse();
@@ -51,7 +53,7 @@ class ClientSessionTest {
     }
 
     @Test
-    void the_window_moves_on_with_the_lowest_open_number() {
+    void the_window_advances_with_the_lowest_pending_sequence() {
         open(7);
         Call first = add();
         Call second = add();
@@ -71,7 +73,7 @@ class ClientSessionTest {
     }
 
     @Test
-    void a_call_is_taken_out_once_and_not_found_by_a_number_that_shares_its_place() {
+    void a_call_is_removed_only_once_and_is_not_found_by_another_sequence_with_the_same_ring_index() {
         open(7);
         Call first = add();
         assertThat(session.find(1)).isSameAs(first);
@@ -83,7 +85,7 @@ class ClientSessionTest {
     }
 
     @Test
-    void the_calls_of_a_lost_session_are_handed_back_in_order_and_numbers_begin_anew() {
+    void the_calls_of_a_lost_session_are_returned_in_order_and_sequences_restart_at_one() {
         open(7);
         Call first = add();
         Call second = add();
@@ -98,7 +100,7 @@ class ClientSessionTest {
     }
 
     @Test
-    void a_session_is_silent_from_the_last_thing_said_in_it() {
+    void the_idle_time_of_a_session_is_measured_from_its_last_request() {
         open(7);
         session.said(10);
 
@@ -145,7 +147,7 @@ class ClientSessionTest {
     }
 
     @Test
-    void each_call_is_taken_once_though_another_thread_takes_some_while_the_rings_grow() {
+    void each_call_is_removed_exactly_once_when_another_thread_removes_calls_while_the_rings_grow() {
         ClientSession<Call> wide = wide();
         CompletableFuture<Void> over = new CompletableFuture<>();
         CompletableFuture<List<Call>> other = CompletableFuture.supplyAsync(() -> {

@@ -3,7 +3,10 @@ package dev.multipaxos.wire;
 import java.lang.invoke.MethodHandle;
 import java.lang.invoke.MethodHandles;
 
-/** How much the current thread has allocated. By reflection, as the module under test does not read {@code jdk.management}. */
+/**
+ * Reports the bytes that the current thread has allocated. It uses reflection because the module under test does not
+ * read {@code jdk.management}.
+ */
 public final class Allocation {
     private static final MethodHandle BYTES = bytesOfCurrentThread();
 
@@ -13,7 +16,7 @@ public final class Allocation {
         try {
             return (long) BYTES.invoke();
         } catch (Throwable e) {
-            throw new AssertionError("cannot tell what is allocated", e);
+            throw new AssertionError("cannot measure allocations", e);
         }
     }
 

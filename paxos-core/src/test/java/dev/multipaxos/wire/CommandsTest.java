@@ -14,13 +14,13 @@ class CommandsTest {
     private static final Command OPEN = new Command(Kind.OPEN, 99, 0, 0, Bytes.EMPTY);
 
     @Test
-    void a_command_takes_its_payload_and_the_overhead() {
+    void the_encoded_size_of_a_command_is_its_payload_plus_the_overhead() {
         assertThat(Commands.encodedBytes(PUT)).isEqualTo(Commands.OVERHEAD_BYTES + 3);
         assertThat(Commands.encode(List.of(PUT, OPEN)).length()).isEqualTo(2 * Commands.OVERHEAD_BYTES + 3);
     }
 
     @Test
-    void a_command_is_written_where_it_is_told_and_nowhere_else() throws WireException {
+    void a_command_is_written_at_the_given_offset_and_nowhere_else() throws WireException {
         byte[] into = new byte[100];
 
         int next = Commands.write(PUT, into, 7);
@@ -45,7 +45,7 @@ class CommandsTest {
     }
 
     @Test
-    void a_payload_is_a_part_of_the_batch_and_no_copy() throws WireException {
+    void a_decoded_payload_shares_the_array_of_the_batch() throws WireException {
         Bytes batch = Commands.encode(List.of(OPEN, PUT));
 
         assertThat(read(batch).get(1).payload().array()).isSameAs(batch.array());
@@ -60,12 +60,13 @@ class CommandsTest {
             Commands.count(batch);
         }
 
-        // a few bytes a call would be megabytes; the compiler may box a little before it has warmed up
+        // A few bytes per call would add up to megabytes. A small amount of boxing may occur before the JIT compiler
+        // has warmed up.
         assertThat(Allocation.bytes() - before).isLessThan(1 << 20);
     }
 
     @Test
-    void nothing_is_visited_of_a_batch_whose_end_is_broken() {
+    void no_command_is_visited_if_the_batch_is_truncated() {
         Bytes batch = Commands.encode(List.of(PUT, PUT));
         List<Command> visited = new ArrayList<>();
 
@@ -76,7 +77,7 @@ class CommandsTest {
     }
 
     @Test
-    void a_batch_cut_inside_the_fixed_fields_is_refused() {
+    void a_batch_truncated_inside_the_fixed_fields_is_refused() {
         Bytes batch = Commands.encode(List.of(PUT));
 
         assertThatThrownBy(() -> Commands.count(batch.slice(0, 28)))
@@ -95,7 +96,7 @@ class CommandsTest {
     }
 
     @Test
-    void a_kind_that_is_not_known_is_named() {
+    void an_unknown_command_kind_is_refused_with_its_number() {
         byte[] batch = Commands.encode(List.of(PUT)).toArray();
         batch[4] = 9;
 

@@ -14,25 +14,25 @@ import java.util.List;
 import java.util.function.Function;
 
 /**
- * One of the things that cross the wire or reach the disk, so that tests can go through all of them.
+ * A type of message or record on the wire or on disk. Tests iterate over all formats.
  *
- * @param name what the golden file calls it
- * @param sample draws one at random
- * @param encode all of its bytes
- * @param decode the inverse
+ * @param name the name in the golden file
+ * @param sample generates a random instance
+ * @param encode encodes an instance, including head and body
+ * @param decode the inverse of {@code encode}
  */
 record Format(String name, Function<Samples, Object> sample, Function<Object, Bytes> encode, Decode decode) {
 
     @Override
     public String toString() {
-        return name; // in the names of tests
+        return name; // Shown in the names of parameterized tests.
     }
 
     interface Decode {
         Object decode(Bytes bytes) throws WireException;
     }
 
-    /** Head and body: what a transport or a storage does to them. */
+    /** Concatenates head and body, as a transport or a storage does. */
     static Bytes joined(Bytes head, Bytes body) {
         byte[] whole = new byte[head.length() + body.length()];
         System.arraycopy(head.array(), head.offset(), whole, 0, head.length());
@@ -40,7 +40,7 @@ record Format(String name, Function<Samples, Object> sample, Function<Object, By
         return Bytes.wrap(whole);
     }
 
-    /** A head behind its length as a varint. */
+    /** {@return the head, prefixed with its length as a varint} */
     static Bytes behindItsLength(Bytes head) {
         byte[] length = new byte[CodedOutputStream.computeUInt32SizeNoTag(head.length())];
         try {
@@ -51,14 +51,14 @@ record Format(String name, Function<Samples, Object> sample, Function<Object, By
         return joined(Bytes.wrap(length), head);
     }
 
-    /** What a frame between members says, and who says it. */
+    /** The envelope and the content of a frame between members. */
     record Framed(Envelope envelope, Object said) {}
 
     static Format named(String name) {
         return all().stream()
                 .filter(format -> format.name().equals(name))
                 .findFirst()
-                .orElseThrow(() -> new AssertionError("no format is called " + name));
+                .orElseThrow(() -> new AssertionError("unknown format " + name));
     }
 
     static List<Format> all() {
@@ -189,7 +189,7 @@ record Format(String name, Function<Samples, Object> sample, Function<Object, By
             }
         });
         if (received.size() != 1) {
-            throw new AssertionError("a frame that says " + received);
+            throw new AssertionError("expected one message in the frame, but got " + received);
         }
         return received.get(0);
     }

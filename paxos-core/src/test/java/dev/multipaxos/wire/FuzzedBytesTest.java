@@ -16,13 +16,13 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /**
- * Where {@code bin/nightly fuzz} hands bytes to everything here that reads any. It searches, guided by which code they
- * reach, for some that are neither refused as they should be nor mean the same when they are written and read again.
- * Each build does the same with the seeds, and with what was found before.
+ * The fuzz target of {@code bin/nightly fuzz}, which passes bytes to every parser of this module. The coverage-guided
+ * fuzzer searches for inputs that are not properly rejected and do not survive an encoding round trip. Every build runs
+ * the same checks on the seeds and on earlier findings.
  */
 public final class FuzzedBytesTest {
 
-    /** One format for each code that reads: what is not here is read by the same as one of these. */
+    /** One format per parser. Every other format shares its parser with one of these. */
     private static final List<Format> PARSERS = Stream.of(
                     "Prepare",
                     "client.Submit",
@@ -48,10 +48,10 @@ public final class FuzzedBytesTest {
             .map(Format::named)
             .toList();
 
-    /** What was found; a file for each. */
+    /** The directory of earlier findings, with one file per input. */
     private static final Path FOUND = Path.of("src", "test", "resources", "dev", "multipaxos", "wire", "fuzz");
 
-    /** Called by the fuzzer before it begins, with the directory where it looks for seeds. */
+    /** Writes the seed corpus. The fuzzer calls this method at startup with the corpus directory. */
     public static void fuzzerInitialize(String[] arguments) throws IOException {
         int seed = 0;
         for (byte[] bytes : seeds()) {
@@ -59,7 +59,7 @@ public final class FuzzedBytesTest {
         }
     }
 
-    /** Called by the fuzzer, again and again. */
+    /** Checks one input. The fuzzer calls this method repeatedly. */
     public static void fuzzerTestOneInput(byte[] bytes) {
         for (Format parser : PARSERS) {
             HostileBytesTest.check(parser, "fuzzed", Bytes.wrap(bytes));
@@ -100,7 +100,7 @@ public final class FuzzedBytesTest {
     }
 
     @Test
-    void seeds_and_what_was_found_are_read_or_refused() throws IOException {
+    void seeds_and_earlier_findings_are_decoded_or_refused() throws IOException {
         List<byte[]> seeds = seeds();
         assertThat(seeds).hasSizeGreaterThan(PARSERS.size());
         seeds.forEach(FuzzedBytesTest::fuzzerTestOneInput);

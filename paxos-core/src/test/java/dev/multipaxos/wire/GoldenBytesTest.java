@@ -28,8 +28,9 @@ import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
 /**
- * The bytes of one of each, so that a change of format is seen in review. What is there is read for ever: a line is added, and
- * none is changed without a new {@link Hello#PROTOCOL_VERSION}. {@code -Dgolden.update=true} writes the file anew.
+ * Compares an encoded example of every format with a golden file, so that a format change is visible in review. Every
+ * line of the file must remain decodable permanently: lines may be added, but changing one requires a new {@link
+ * Hello#PROTOCOL_VERSION}. {@code -Dgolden.update=true} regenerates the file.
  */
 class GoldenBytesTest {
     private static final long LIFE = 0x0102030405060708L;
@@ -53,7 +54,7 @@ class GoldenBytesTest {
     private static final Value.Batch BATCH = new Value.Batch(1_790_000_000_000L, Commands.encode(List.of(COMMAND)));
 
     @Test
-    void the_bytes_on_wire_and_disk_are_what_they_were() throws IOException {
+    void the_wire_and_disk_encodings_match_the_golden_file() throws IOException {
         Map<String, String> now = new LinkedHashMap<>();
         for (Map.Entry<String, Object> example : examples().entrySet()) {
             Format format = Format.named(formatOf(example.getKey()));
@@ -61,7 +62,7 @@ class GoldenBytesTest {
             now.put(example.getKey(), HexFormat.of().formatHex(encoded.toArray()));
         }
         assertThat(now.keySet().stream().map(GoldenBytesTest::formatOf))
-                .as("what the examples cover")
+                .as("the formats that the examples cover")
                 .containsAll(Format.all().stream().map(Format::name).toList());
 
         if (Boolean.getBoolean("golden.update")) {
@@ -74,7 +75,7 @@ class GoldenBytesTest {
         }
         Map<String, String> golden = golden();
         assertThat(now)
-                .as("if the change is meant: -Dgolden.update=true, and docs/internals/wire.md")
+                .as("if the change is intended, run with -Dgolden.update=true and update" + " docs/internals/wire.md")
                 .isEqualTo(golden);
 
         Map<String, Object> examples = examples();
@@ -87,7 +88,7 @@ class GoldenBytesTest {
     }
 
     @Test
-    void the_id_of_a_cluster_is_what_it_was() {
+    void the_cluster_id_matches_its_golden_value() {
         Bytes encoded = FoundingRecordCodec.encode(foundation());
 
         assertThat(FoundingRecordCodec.clusterId(encoded)).isEqualTo(5162005580712845148L);
@@ -102,7 +103,10 @@ class GoldenBytesTest {
         return golden;
     }
 
-    /** What stands before a blank names the format, what stands behind it the case. */
+    /**
+     * {@return the format name of an example} The text before the first space names the format, and the rest names the
+     * case.
+     */
     private static String formatOf(String example) {
         int blank = example.indexOf(' ');
         return blank < 0 ? example : example.substring(0, blank);

@@ -12,7 +12,7 @@ import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
-/** What is written by hand is what Protocol Buffers write, byte by byte. */
+/** Tests that the hand-written encoder produces exactly the same bytes as Protocol Buffers. */
 class HeadWriterTest {
 
     private static byte[] delimited(MessageLite message) throws IOException {
@@ -22,7 +22,7 @@ class HeadWriterTest {
     }
 
     @Test
-    void numbers_of_every_length_and_sign_are_written_and_zeros_are_not() throws IOException {
+    void numbers_of_every_length_and_sign_are_encoded_and_zeros_are_omitted() throws IOException {
         long[] numbers = IntStream.range(0, Long.SIZE)
                 .mapToLong(bit -> 1L << bit)
                 .flatMap(power -> LongStream.of(power - 1, power, -power))
@@ -44,7 +44,7 @@ class HeadWriterTest {
     }
 
     @Test
-    void lengths_within_lengths_get_as_many_bytes_as_they_need() throws IOException {
+    void nested_length_prefixes_use_as_many_bytes_as_they_need() throws IOException {
         int[] counts = IntStream.concat(IntStream.range(1, 300), IntStream.range(16_360, 16_400))
                 .toArray();
         for (int count : counts) {
@@ -67,7 +67,7 @@ class HeadWriterTest {
     }
 
     @Test
-    void the_longest_field_fits_wherever_it_begins() throws IOException {
+    void the_longest_field_fits_at_any_offset() throws IOException {
         int field = (1 << 29) - 1;
         for (int before = 0; before < 200; before++) {
             ByteArrayOutputStream expected = new ByteArrayOutputStream();

@@ -14,7 +14,10 @@ import java.util.HexFormat;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** What hosts send and store. Directories and other hosts have these bytes, so they never change. */
+/**
+ * Tests the encodings that hosts send and store. Existing data directories and other hosts depend on these bytes, so
+ * they must never change.
+ */
 class HostBytesTest {
 
     private interface Decoder {
@@ -24,7 +27,7 @@ class HostBytesTest {
     private static final HostEntry HOST = new HostEntry(2, 0x77, List.of("t"), 9, true);
     private static final String HOST_HEX = "0802 117700000000000000 1a0174 2009 2801";
 
-    /** {@return the bytes in the middle of a larger array, as those of a frame are} */
+    /** {@return the bytes as a slice of a larger array, like the bytes of a received frame} */
     private static Bytes hex(String text) {
         byte[] padded = HexFormat.of().parseHex("ff" + text.replace(" ", "") + "ff");
         return Bytes.wrap(padded, 1, padded.length - 2);
@@ -36,7 +39,7 @@ class HostBytesTest {
         assertSurvivesChanges(encoded, decoder);
     }
 
-    /** Cuts it at each byte, and flips each bit. */
+    /** Checks that every truncation and every single bit flip is either decoded or refused. */
     private static void assertSurvivesChanges(Bytes valid, Decoder decoder) {
         for (int at = 0; at < valid.length(); at++) {
             readOrRefuse(valid.slice(0, at + 1), decoder);
@@ -71,7 +74,7 @@ class HostBytesTest {
     }
 
     @Test
-    void a_beat_keeps_its_bytes() throws IOException {
+    void a_host_heartbeat_matches_its_golden_bytes() throws IOException {
         Beat beat = new Beat(
                 new Beat.Sender(0x77, 2, 3, 4, List.of(1, 3), 10, true),
                 new Beat.Heard(5, 6, 7, true),
@@ -107,7 +110,7 @@ class HostBytesTest {
     }
 
     @Test
-    void the_commands_and_answers_of_the_catalog_keep_their_bytes() throws IOException {
+    void catalog_commands_and_responses_match_their_golden_bytes() throws IOException {
         assertCommand(new CatalogCommand.Announce(HOST), "0a12" + HOST_HEX);
         assertCommand(new CatalogCommand.Create("t", "ä", 3, List.of(1, 2)), "120d 0a0174 1202c3a4 1803 22020102");
         assertCommand(new CatalogCommand.Remove("a", true), "1a05 0a0161 1001");
@@ -123,12 +126,12 @@ class HostBytesTest {
     }
 
     @Test
-    void a_command_of_no_known_kind_with_negative_replicas_or_a_name_that_is_no_text_is_refused() {
+    void a_command_with_an_unknown_kind_negative_replicas_or_an_invalid_utf8_name_is_refused() {
         assertRefused(CatalogCodec::decodeCommand, "", "f20700", "120b 18ffffffffffffffffff01", "1a03 0a01ff");
     }
 
     @Test
-    void the_catalog_keeps_its_bytes_and_no_part_of_it_passes_for_the_whole() throws IOException {
+    void the_catalog_matches_its_golden_bytes_and_every_truncation_is_refused() throws IOException {
         List<Placement> placements = List.of(new Placement(1, 5, true), new Placement(10_002, 6, false));
         CatalogCodec.State state = new CatalogCodec.State(
                 6, List.of(HOST), List.of(new GroupEntry(5, "t", "a", List.of(1), placements, 2, true)));
@@ -150,7 +153,7 @@ class HostBytesTest {
     }
 
     @Test
-    void a_small_snapshot_keeps_its_bytes_and_needs_a_slot() throws IOException {
+    void a_small_snapshot_matches_its_golden_bytes_and_requires_a_slot() throws IOException {
         StateRecord state = new StateRecord(300, hex("616263"));
 
         assertThat(List.of(RecordCodec.STATE, RecordCodec.REFUSAL)).containsExactly(20, 21);
@@ -159,7 +162,7 @@ class HostBytesTest {
     }
 
     @Test
-    void the_address_of_a_frame_is_read_from_its_head_and_no_such_frame_is_a_beat() throws IOException {
+    void the_address_of_a_peer_frame_is_read_from_its_head_and_the_frame_is_not_a_host_heartbeat() throws IOException {
         Envelope envelope = new Envelope(-1, FoundingRecord.CATALOG, 10_002, 3, 0x77, 5, 6);
         for (Bytes head : List.of(
                 PeerCodec.head(envelope, new Message.Rejected(new Ballot(1, 2))),

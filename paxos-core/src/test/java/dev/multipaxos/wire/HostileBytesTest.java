@@ -12,16 +12,22 @@ import org.junit.jupiter.api.Timeout.ThreadMode;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Whatever the bytes are: a valid thing or a {@link WireException}, and little memory. */
-@Timeout(value = 300, threadMode = ThreadMode.SEPARATE_THREAD) // On a short stack a refusal costs a fraction.
+/** Tests that decoding any bytes yields a valid object or a {@link WireException}, and allocates little memory. */
+@Timeout(value = 300, threadMode = ThreadMode.SEPARATE_THREAD) // A short stack makes exceptions much cheaper.
 class HostileBytesTest {
-    /** Cases for each format. */
+    /** The number of cases per format. */
     private static final int CASES = 7_000;
 
-    /** What a decoder may allocate whatever it reads: parsers, generated messages, an exception with its trace. */
+    /**
+     * The bytes that a decoder may allocate for any input: for parsers, generated messages, and an exception with its
+     * stack trace.
+     */
     private static final long FIXED_BYTES_MAX = 16 << 10;
 
-    /** What it may allocate besides, for each byte that it reads: the shortest element of a list makes an object. */
+    /**
+     * The additional bytes that a decoder may allocate per input byte. Even the shortest list element creates an
+     * object.
+     */
     private static final long BYTES_PER_BYTE_MAX = 32;
 
     static List<Format> formats() {
@@ -30,7 +36,7 @@ class HostileBytesTest {
 
     @ParameterizedTest
     @MethodSource("formats")
-    void damaged_bytes_are_valid_or_refused(Format format) {
+    void corrupted_bytes_are_valid_or_refused(Format format) {
         for (long seed = 1; seed <= CASES; seed++) {
             SplittableRandom random = new SplittableRandom(seed);
             Bytes valid = format.encode().apply(format.sample().apply(new Samples(seed)));
@@ -51,7 +57,7 @@ class HostileBytesTest {
 
     @ParameterizedTest
     @MethodSource("formats")
-    void bytes_at_random_are_valid_or_refused(Format format) {
+    void random_bytes_are_valid_or_refused(Format format) {
         for (long seed = 1; seed <= 2_000; seed++) {
             SplittableRandom random = new SplittableRandom(seed);
             byte[] bytes = new byte[random.nextInt(200)];
@@ -62,25 +68,25 @@ class HostileBytesTest {
 
     @ParameterizedTest
     @MethodSource("formats")
-    void a_large_frame_of_one_byte_or_of_tiny_fields_costs_little(Format format) {
+    void a_large_frame_of_one_repeated_byte_or_of_tiny_fields_allocates_little(Format format) {
         for (int pattern = 0; pattern < 256; pattern++) {
             byte[] same = new byte[4_000];
             Arrays.fill(same, (byte) pattern);
             check(format, "all " + pattern, Format.behindItsLength(Bytes.wrap(same)));
             check(format, "all " + pattern + ", no length", Bytes.wrap(same));
             for (int i = 1; i < same.length; i += 2) {
-                same[i] = 0; // empty messages, or numbers that are 0
+                same[i] = 0; // Encodes empty messages or zeros.
             }
-            check(format, pattern + " and 0 in turns", Format.behindItsLength(Bytes.wrap(same)));
-            check(format, pattern + " and 0 in turns, no length", Bytes.wrap(same));
+            check(format, pattern + " alternating with 0", Format.behindItsLength(Bytes.wrap(same)));
+            check(format, pattern + " alternating with 0, no length", Bytes.wrap(same));
         }
     }
 
     @ParameterizedTest
     @MethodSource("formats")
-    void groups_in_groups_do_not_exhaust_the_stack(Format format) {
+    void nested_protobuf_groups_do_not_overflow_the_stack(Format format) {
         byte[] groups = new byte[1 << 20];
-        Arrays.fill(groups, (byte) 0x0b); // field 1 begins a group
+        Arrays.fill(groups, (byte) 0x0b); // The start-group tag of field 1.
         assertThatThrownBy(() -> format.decode().decode(Format.behindItsLength(Bytes.wrap(groups))))
                 .isInstanceOf(WireException.class);
     }
@@ -89,8 +95,7 @@ class HostileBytesTest {
         long bound = FIXED_BYTES_MAX + BYTES_PER_BYTE_MAX * bytes.length();
         long allocated = Long.MAX_VALUE;
         Object said = null;
-        // what is over the bound is tried again: the first time that a line of code runs it is linked, which costs
-        // memory once
+        // Retry if the bound is exceeded: the first execution of a code path links it, which allocates memory once.
         for (int i = 0; i < 3 && allocated > bound; i++) {
             long before = Allocation.bytes();
             said = decoded(format, which, bytes);
@@ -118,7 +123,7 @@ class HostileBytesTest {
         }
     }
 
-    /** What was accepted can be said again. */
+    /** Checks that a decoded object survives an encoding round trip. */
     private static void checkItMakesSense(Format format, String which, Object said) {
         try {
             Object again = format.decode().decode(format.encode().apply(said));
@@ -126,7 +131,7 @@ class HostileBytesTest {
                 throw new AssertionError(format.name() + ", " + which + ": " + said + " became " + again);
             }
         } catch (WireException | RuntimeException e) {
-            throw new AssertionError(format.name() + ", " + which + ": accepted but not sayable: " + said, e);
+            throw new AssertionError(format.name() + ", " + which + ": decoded, but the round trip failed: " + said, e);
         }
     }
 
@@ -152,7 +157,7 @@ class HostileBytesTest {
         byte[] noise = new byte[1 + random.nextInt(12)];
         if (random.nextBoolean()) {
             random.nextBytes(noise);
-        } else { // a number of the largest kind
+        } else { // A varint with all bits set.
             Arrays.fill(noise, (byte) 0xff);
             noise[noise.length - 1] = (byte) random.nextInt(128);
         }

@@ -18,13 +18,13 @@ import java.util.List;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.Test;
 
-/** The journal, the handshake and the clients. */
+/** Tests the codecs of journal records, handshakes and client messages. */
 class OtherCodecsTest {
     private static final Bytes COMMANDS = Bytes.utf8("commands");
     private static final Value BATCH = new Value.Batch(1, COMMANDS);
 
     @Test
-    void a_record_says_its_kind_and_the_slots_that_it_touches() {
+    void a_record_reports_its_kind_and_its_slot_range() {
         check(new Record.Promised(new Ballot(1, 1)), 1, 0);
         check(new Record.Accepted(7, new Ballot(1, 1), BATCH), 2, 7);
         check(new Record.Chosen(7, BATCH), 3, 7);
@@ -40,7 +40,7 @@ class OtherCodecsTest {
     }
 
     @Test
-    void a_record_that_is_not_the_protocols_is_named() {
+    void a_record_that_is_not_a_protocol_record_is_refused_with_its_kind() {
         Bytes bytes = RecordCodec.encode(new Pinned(1, 2, 3, 4));
 
         refused(() -> RecordCodec.decode(16, bytes), "record kind 16 belongs to the runtime, not to the protocol");
@@ -51,7 +51,7 @@ class OtherCodecsTest {
     }
 
     @Test
-    void a_record_that_makes_no_sense_is_refused() {
+    void an_invalid_record_is_refused() {
         Bytes chosenUpTo = RecordCodec.head(new Record.ChosenUpTo(7));
 
         refused(() -> RecordCodec.decode(1, chosenUpTo), "the ballot is missing");
@@ -78,7 +78,7 @@ class OtherCodecsTest {
     }
 
     @Test
-    void a_greeting_of_a_newer_version_is_read_so_that_it_can_be_refused_politely() throws WireException {
+    void a_handshake_of_a_newer_version_is_decoded_so_that_it_can_be_refused_with_a_reason() throws WireException {
         assertThat(HelloCodec.decode(HelloCodec.encode(new Hello.Client(9, 5, 1))))
                 .isEqualTo(new Hello.Client(9, 5, 1));
         refused(
@@ -87,7 +87,7 @@ class OtherCodecsTest {
     }
 
     @Test
-    void a_greeting_that_makes_no_sense_is_refused() {
+    void an_invalid_handshake_is_refused() {
         refused(() -> HelloCodec.decode(Bytes.utf8("GET / HTTP/1.1\r\n\r\n")), "greeting");
         refused(() -> HelloCodec.decode(Bytes.EMPTY), "a greeting without a version");
         refused(
@@ -101,7 +101,7 @@ class OtherCodecsTest {
     }
 
     @Test
-    void a_founding_record_that_founds_nothing_is_not_encoded() {
+    void an_invalid_bootstrap_configuration_is_not_encoded() {
         FoundingRecord.Founder one = new FoundingRecord.Founder(1, "a:1");
         FoundingRecord.Founder two = new FoundingRecord.Founder(2, "b:1");
 
@@ -127,7 +127,7 @@ class OtherCodecsTest {
     }
 
     @Test
-    void the_id_of_a_cluster_follows_from_its_founding_record() {
+    void the_cluster_id_is_derived_from_the_bootstrap_configuration() {
         FoundingRecord.Founder one = new FoundingRecord.Founder(1, "a:1");
         Bytes encoded = FoundingRecordCodec.encode(foundation(1024, 1, one));
 
@@ -146,7 +146,7 @@ class OtherCodecsTest {
     }
 
     @Test
-    void a_greeting_names_no_zone_that_is_a_story() {
+    void a_handshake_with_an_overlong_zone_name_is_refused() {
         Greeting.Builder greeting = Greeting.newBuilder()
                 .setVersion(1)
                 .setMember(MemberGreeting.newBuilder().setGroup(1).setFrom(1).setZone("east".repeat(16)));
@@ -154,7 +154,7 @@ class OtherCodecsTest {
     }
 
     @Test
-    void one_answer_is_not_copied() {
+    void a_single_payload_is_not_copied() {
         ClientMessage.Result result = new ClientMessage.Result(1, 2, ClientMessage.Status.OK, COMMANDS);
 
         assertThat(ClientCodec.body(new ClientMessage.Results(List.of(result)))).isSameAs(COMMANDS);
@@ -164,7 +164,7 @@ class OtherCodecsTest {
     }
 
     @Test
-    void what_a_newer_server_says_is_named() {
+    void an_unknown_status_or_a_missing_message_in_a_client_frame_is_refused() {
         ClientHead.Builder unknown = ClientHead.newBuilder()
                 .setQueryResult(ClientProto.QueryResult.newBuilder().setStatusValue(40));
 

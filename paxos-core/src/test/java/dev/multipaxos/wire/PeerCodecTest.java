@@ -47,7 +47,7 @@ class PeerCodecTest {
     }
 
     @Test
-    void values_are_parts_of_the_frame_and_no_copies() throws WireException {
+    void decoded_values_share_the_array_of_the_frame() throws WireException {
         Message reply = new Message.CatchUpReply(1, List.of(BATCH, Value.NO_OP, BATCH), 3);
         Bytes frame = Format.joined(PeerCodec.head(ENVELOPE, reply), PeerCodec.body(reply));
 
@@ -60,7 +60,7 @@ class PeerCodecTest {
     }
 
     @Test
-    void a_frame_takes_little_besides_its_value_however_large_the_numbers() {
+    void the_head_of_a_frame_stays_small_even_with_maximum_numbers() {
         long max = Long.MAX_VALUE;
         Envelope envelope = new Envelope(-1, Integer.MAX_VALUE, Integer.MAX_VALUE, Integer.MAX_VALUE, -1, max, max);
         Ballot ballot = new Ballot(max, Integer.MAX_VALUE);
@@ -71,12 +71,13 @@ class PeerCodecTest {
                 new Message.Accept(ballot, max, value, max),
                 new Message.Promise(ballot, max, max, max, List.of(entry), max, max),
                 new Message.CatchUpReply(max, List.of(value), max))) {
-            assertThat(PeerCodec.head(envelope, message).length()).isLessThan(256); // as docs/internals/wire.md says
+            // The limit in docs/internals/wire.md.
+            assertThat(PeerCodec.head(envelope, message).length()).isLessThan(256);
         }
     }
 
     @Test
-    void an_empty_batch_is_no_no_op() throws WireException {
+    void an_empty_batch_is_distinct_from_a_no_op() throws WireException {
         Message accept = new Message.Accept(BALLOT, 7, new Value.Batch(0, Bytes.EMPTY), 6);
 
         assertThat(decoded(accept)).isEqualTo(accept);
@@ -84,7 +85,7 @@ class PeerCodecTest {
     }
 
     @Test
-    void a_message_of_a_newer_version_is_named() {
+    void an_unknown_message_or_value_kind_is_refused_with_its_number() {
         for (int kind : new int[] {31, 63, 79, 127}) {
             refused(
                     unknown(PeerHead.newBuilder(), kind),
@@ -100,7 +101,7 @@ class PeerCodecTest {
     }
 
     @Test
-    void news_in_the_envelope_and_in_a_message_are_passed_over() throws WireException {
+    void unknown_fields_in_the_envelope_and_in_a_message_are_skipped() throws WireException {
         PeerHead.Builder head = unknown(unknown(SchemaTest.envelope(), 15), 128)
                 .setHolds(PeerProto.Holds.newBuilder().setUpTo(5).setUnknownFields(unknown(77)));
 
@@ -116,7 +117,7 @@ class PeerCodecTest {
     }
 
     @Test
-    void a_frame_says_one_thing_of_which_it_knows_the_sender() {
+    void a_frame_must_have_exactly_one_message_and_a_valid_envelope() {
         refused(SchemaTest.envelope(), "a frame without a message");
         refused(PeerHead.newBuilder().setHolds(PeerProto.Holds.newBuilder()), "group 0, but ids begin at 1");
         refused(
@@ -144,7 +145,7 @@ class PeerCodecTest {
     }
 
     @Test
-    void the_body_is_as_long_as_the_head_says() {
+    void the_body_length_must_match_the_head() {
         Message accept = new Message.Accept(BALLOT, 7, BATCH, 6);
         Bytes head = PeerCodec.head(ENVELOPE, accept);
 
@@ -160,7 +161,7 @@ class PeerCodecTest {
     }
 
     @Test
-    void what_no_acceptor_says_is_refused() {
+    void a_message_with_an_invalid_ballot_slot_or_value_is_refused() {
         refused(SchemaTest.envelope().setRejected(PeerProto.Rejected.newBuilder()), "the ballot is missing");
         refused(
                 SchemaTest.envelope()
@@ -202,7 +203,7 @@ class PeerCodecTest {
     }
 
     @Test
-    void a_part_of_a_snapshot_lies_inside_of_it() {
+    void a_snapshot_chunk_must_lie_within_the_snapshot() {
         PeerProto.SnapshotId.Builder id =
                 PeerProto.SnapshotId.newBuilder().setSlot(4).setBytes(10);
         Bytes part = Bytes.utf8("part");
@@ -233,7 +234,7 @@ class PeerCodecTest {
     }
 
     @Test
-    void ranges_of_votes_ascend_with_gaps_between_them() {
+    void vote_ranges_must_ascend_with_gaps_between_them() {
         refused(votes(0L, 4L), "no range of slots: 0..4");
         refused(votes(5L, 4L), "no range of slots: 5..4");
         refused(votes(5L, 6L, 7L, 8L), "range 7..8 does not come after 6 with a gap");
@@ -258,7 +259,7 @@ class PeerCodecTest {
     }
 
     @Test
-    void entries_of_a_promise_ascend_inside_of_what_it_covers() {
+    void the_entries_of_a_promise_must_ascend_within_the_covered_range() {
         refused(promise(5, 9, entry(7), entry(7)), "entry of slot 7 after 7");
         refused(promise(5, 9, entry(7), entry(6)), "entry of slot 6 after 7");
         refused(promise(5, 9, entry(4)), "entries 4..4 in a chunk of 5..9");
@@ -266,11 +267,11 @@ class PeerCodecTest {
         refused(promise(5, 4), "no range of slots: 5..4");
         refused(
                 promise(5, 9, PeerProto.Entry.newBuilder().setSlot(5).setValue(NO_OP)),
-                "the ballot is missing"); // only what is known to be chosen has none
+                "the ballot is missing"); // Only a chosen entry may lack a ballot.
     }
 
     @Test
-    void what_the_receiver_throws_is_not_taken_for_bad_bytes() {
+    void an_exception_from_the_receiver_is_not_reported_as_a_decoding_error() {
         Bytes frame = PeerCodec.head(ENVELOPE, new Message.Holds(1));
         PeerFrames broken = new PeerFrames() {
             @Override
@@ -280,7 +281,7 @@ class PeerCodecTest {
 
             @Override
             public void onEdge(Envelope envelope, Edge edge) {
-                throw new AssertionError("not an edge");
+                throw new AssertionError("unexpected control message");
             }
         };
 

@@ -33,21 +33,21 @@ class ResultsWriterTest {
     }
 
     @Test
-    void frame_after_frame_says_what_was_added_since_the_last_one() throws WireException {
+    void each_frame_contains_the_results_added_since_the_previous_frame() throws WireException {
         for (int count : new int[] {1, 0, 3, 5_000, 2}) {
             assertThat(written(results(count)).results()).isEqualTo(results(count));
         }
     }
 
     @Test
-    void what_was_added_and_not_written_is_gone_when_it_is_cleared() throws WireException {
+    void clear_discards_results_that_were_added_but_not_written() throws WireException {
         writer.add(7, 7, Status.OK, Bytes.utf8("nobody waits for it"));
         writer.clear();
         assertThat(written(results(2)).results()).isEqualTo(results(2));
     }
 
     @Test
-    void the_only_payload_is_not_copied() {
+    void a_single_payload_is_not_copied() {
         Bytes payload = Bytes.utf8("large");
         writer.add(1, 1, Status.OK, payload);
         assertThat(writer.body()).isSameAs(payload);

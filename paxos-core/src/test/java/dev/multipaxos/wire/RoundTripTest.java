@@ -21,7 +21,7 @@ class RoundTripTest {
 
     @ParameterizedTest
     @MethodSource("formats")
-    void what_is_decoded_is_what_was_encoded(Format format) throws WireException {
+    void decoding_returns_the_encoded_object(Format format) throws WireException {
         for (long seed = 1; seed <= 2_000; seed++) {
             Object said = format.sample().apply(new Samples(seed));
             Bytes encoded = format.encode().apply(said);
@@ -36,7 +36,7 @@ class RoundTripTest {
     }
 
     @Test
-    void there_is_a_sample_of_everything_that_can_be_said() {
+    void every_message_and_record_type_has_a_sample() {
         Set<Class<?>> sampled = new HashSet<>();
         Samples samples = new Samples(1);
         for (Format format : Format.all()) {

@@ -19,7 +19,7 @@ import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 
-/** Valid things that are said, at random: small and large numbers, empty and non-empty values. */
+/** Generates random valid messages and records, with small and large numbers, and with empty and non-empty values. */
 final class Samples {
     private final SplittableRandom random;
 
@@ -202,7 +202,7 @@ final class Samples {
                 random.nextBoolean());
     }
 
-    /** Ranges before and behind the slots that a chunk covers. */
+    /** {@return unknown ranges before and after the slots that a chunk covers} */
     private List<Message.Unknown> unknown(long coveredFrom, long coveredTo) {
         List<Message.Unknown> unknown = new ArrayList<>();
         if (coveredFrom > 2 && random.nextInt(4) == 0) {
@@ -569,12 +569,12 @@ final class Samples {
         return "host-" + random.nextInt(1000) + ":" + random.nextInt(65536);
     }
 
-    /** Any long, of any magnitude, negative ones too. */
+    /** {@return a positive or negative long of any magnitude} */
     private long anyLong() {
         return random.nextLong() >> random.nextInt(64);
     }
 
-    /** A number that is not negative, of any magnitude below 2^62. */
+    /** {@return a non-negative number of any magnitude below 2^62} */
     private long number() {
         return random.nextLong() >>> (2 + random.nextInt(62));
     }

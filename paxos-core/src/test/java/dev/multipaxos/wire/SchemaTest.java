@@ -38,7 +38,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** What is written and read by hand is what the schema says: the generated classes take it and give it. */
+/**
+ * Tests that the hand-written codecs conform to the schema: the generated classes read their output and produce input
+ * that they can read.
+ */
 class SchemaTest {
     private static final Envelope ENVELOPE = new Envelope(-3, 1, 2, 3, 0x1122334455667788L, 4, 1L << 40);
     private static final Ballot BALLOT = new Ballot(1L << 50, 300);
@@ -66,8 +69,9 @@ class SchemaTest {
 
     static List<Format> formats() {
         return Format.all().stream()
-                .filter(format -> !format.name().equals("Commands")) // no protobuf
-                .filter(format -> !format.name().startsWith("hello.")) // generated classes only, and so are these two
+                .filter(format -> !format.name().equals("Commands")) // Not encoded with protobuf.
+                // These and the next two use only generated code.
+                .filter(format -> !format.name().startsWith("hello."))
                 .filter(format -> !List.of("Levels", "Requirement").contains(format.name()))
                 .toList();
     }
@@ -103,7 +107,7 @@ class SchemaTest {
     }
 
     @Test
-    void generated_classes_read_an_accept_written_by_hand() throws IOException {
+    void generated_classes_read_an_accept_from_the_hand_written_encoder() throws IOException {
         Bytes head = PeerCodec.head(
                 ENVELOPE, new dev.multipaxos.core.Message.Accept(BALLOT, 9, new Value.Batch(-1, COMMANDS), 8));
 
@@ -121,7 +125,7 @@ class SchemaTest {
     }
 
     @Test
-    void generated_classes_read_votes_and_heartbeats_written_by_hand() throws IOException {
+    void generated_classes_read_votes_and_heartbeats_from_the_hand_written_encoder() throws IOException {
         SlotRanges slots = SlotRanges.of(5, 5).with(7, Long.MAX_VALUE);
         Bytes accepted = PeerCodec.head(ENVELOPE, new dev.multipaxos.core.Message.Accepted(BALLOT, slots, 4));
         Bytes heartbeat = PeerCodec.head(ENVELOPE, new dev.multipaxos.core.Message.Heartbeat(BALLOT, 4, 3, 2));
@@ -144,7 +148,7 @@ class SchemaTest {
     }
 
     @Test
-    void a_promise_written_by_generated_classes_is_read_by_hand() throws IOException {
+    void the_hand_written_decoder_reads_a_promise_from_the_generated_classes() throws IOException {
         PeerHead.Builder head = envelope()
                 .setPromise(PeerProto.Promise.newBuilder()
                         .setBallot(ballot())
