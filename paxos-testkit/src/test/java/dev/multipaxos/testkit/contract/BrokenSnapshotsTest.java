@@ -13,10 +13,10 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** Snapshot stores with one thing wrong, each caught by the contract. */
+/** Checks that the contract catches snapshot stores that each have one bug. */
 class BrokenSnapshotsTest {
 
-    /** Passes everything on; each broken one overrides what it breaks. */
+    /** Delegates all calls. Each broken store overrides the method that it breaks. */
     private static class Passing implements SnapshotStore {
         final SnapshotStore under;
 
@@ -73,7 +73,7 @@ class BrokenSnapshotsTest {
         }
     }
 
-    /** A storage in memory whose snapshots are broken. */
+    /** Runs the contract on an in-memory storage with a broken snapshot store. */
     private abstract static class Broken extends SnapshotStoreContract {
         abstract SnapshotStore broken(SnapshotStore sound);
 
@@ -149,7 +149,7 @@ class BrokenSnapshotsTest {
                             try {
                                 under.commit();
                             } catch (StorageException | IllegalStateException e) {
-                                under.close(); // it was committed before
+                                under.close(); // already committed
                             }
                         }
                     };
@@ -214,31 +214,31 @@ class BrokenSnapshotsTest {
     }
 
     @Test
-    void a_store_that_does_not_try_again_what_could_not_be_read_is_caught() {
+    void a_store_that_does_not_retry_an_unreadable_snapshot_is_caught() {
         assertThat(Contract.failuresOf(TakesWhatCannotBeReadForGone.class))
                 .containsKey("one_that_cannot_be_read_for_a_while_stays_and_is_the_latest_again_when_it_can");
     }
 
     @Test
-    void the_store_under_all_of_them_is_not_broken() {
+    void the_unmodified_store_passes_the_contract() {
         assertThat(Contract.failuresOf(NotBroken.class)).isEmpty();
     }
 
     @Test
-    void a_store_that_keeps_the_arrays_that_it_is_handed_is_caught() {
+    void a_store_that_retains_the_callers_arrays_is_caught() {
         assertThat(Contract.failuresOf(KeepsTheCallersArrays.class))
                 .containsKey("a_snapshot_of_any_size_comes_back_as_it_was_written_also_in_the_next_life");
     }
 
     @Test
-    void a_store_that_commits_what_was_given_up_is_caught() {
+    void a_store_that_commits_an_abandoned_snapshot_is_caught() {
         assertThat(Contract.failuresOf(CommitsWhatIsGivenUp.class))
                 .containsKeys(
                         "there_is_none_before_the_first_is_committed", "one_that_is_given_up_leaves_the_older_one");
     }
 
     @Test
-    void a_store_that_reads_less_than_it_is_asked_for_is_caught() {
+    void a_store_that_reads_fewer_bytes_than_requested_is_caught() {
         assertThat(Contract.failuresOf(ReadsOnePieceOnly.class)).containsKey("it_is_read_from_any_place");
     }
 

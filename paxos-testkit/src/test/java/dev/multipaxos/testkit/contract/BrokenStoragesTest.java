@@ -12,10 +12,10 @@ import java.util.Deque;
 import java.util.function.Function;
 import org.junit.jupiter.api.Test;
 
-/** Storages with one thing wrong, each caught by the contract. */
+/** Checks that the contract catches storages that each have one bug. */
 class BrokenStoragesTest {
 
-    /** Passes everything on to a storage in memory. */
+    /** Delegates all calls to an in-memory storage. */
     static class Passing implements DurableStorage {
         final MemoryStorage under;
 
@@ -82,7 +82,7 @@ class BrokenStoragesTest {
         }
     }
 
-    /** The contract for a storage in memory that is broken in some way. */
+    /** Runs the contract on an in-memory storage with a bug. */
     abstract static class Broken extends DurableStorageContract {
         private final Function<MemoryStorage, DurableStorage> broken;
 
@@ -264,7 +264,7 @@ class BrokenStoragesTest {
     }
 
     @Test
-    void the_storage_under_all_of_them_is_not_broken() {
+    void the_unmodified_storage_passes_the_contract() {
         assertThat(Contract.failuresOf(NotBroken.class)).isEmpty();
     }
 
@@ -278,7 +278,7 @@ class BrokenStoragesTest {
     }
 
     @Test
-    void a_storage_that_loses_the_head_or_takes_too_much_of_the_body_is_caught() {
+    void a_storage_that_drops_the_head_or_ignores_the_bounds_of_the_body_is_caught() {
         String test = "heads_and_bodies_of_any_size_come_back_one_after_the_other";
         assertThat(Contract.failuresOf(LosesTheHead.class)).containsKey(test);
         assertThat(Contract.failuresOf(TakesTheWholeArray.class)).containsKey(test);
@@ -291,13 +291,13 @@ class BrokenStoragesTest {
     }
 
     @Test
-    void a_storage_that_tries_again_after_a_failure_is_caught() {
+    void a_storage_that_keeps_working_after_a_failure_is_caught() {
         assertThat(Contract.failuresOf(TriesAgainAfterAFailure.class))
                 .containsOnlyKeys("after_a_failure_every_call_throws_the_same_and_nothing_more_becomes_durable");
     }
 
     @Test
-    void a_storage_that_says_it_has_read_more_than_there_is_is_caught() {
+    void a_storage_that_reports_more_slots_than_it_has_read_is_caught() {
         assertThat(Contract.failuresOf(PromisesMoreThanItRead.class))
                 .containsKey("a_read_says_so_when_it_finds_nothing");
     }

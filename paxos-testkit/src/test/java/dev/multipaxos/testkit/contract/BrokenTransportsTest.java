@@ -18,13 +18,13 @@ import java.util.function.BiFunction;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Transports with one thing wrong, each caught by the contract. */
+/** Checks that the contract catches transports that each have one bug. */
 class BrokenTransportsTest {
 
-    /** What the leaking transport's threads wait for. */
+    /** Releases the threads that the broken transports leak. */
     private static volatile CountDownLatch leaked = new CountDownLatch(1);
 
-    /** Passes everything on to the node. */
+    /** Delegates all calls to the node. */
     private static class PassingReceiver implements Transport.Receiver {
         final Transport.Receiver node;
 
@@ -78,7 +78,7 @@ class BrokenTransportsTest {
         }
     }
 
-    /** The contract for a transport in memory that is broken in some way. */
+    /** Runs the contract on an in-memory transport with a bug. */
     abstract static class Broken extends TransportContract {
         private final LocalNetwork network = new LocalNetwork(1);
         private final BiFunction<Integer, Transport, Transport> broken;
@@ -226,7 +226,7 @@ class BrokenTransportsTest {
                     CountDownLatch end = leaked;
                     while (!super.send(to, head, body)) {
                         if (body.length() < 64 * 1024 || end.getCount() == 0) {
-                            return false; // to a node that is not connected it is right
+                            return false; // correct for a node that is not connected
                         }
                         Thread.onSpinWait();
                     }
@@ -237,7 +237,7 @@ class BrokenTransportsTest {
 
         @Override
         protected Duration patience() {
-            return Duration.ofSeconds(5); // the sender is waited for as long as this, and never comes back
+            return Duration.ofSeconds(5); // the contract waits this long for the blocked sender
         }
     }
 
@@ -271,7 +271,7 @@ class BrokenTransportsTest {
 
     static class DialsOn extends Broken {
         DialsOn() {
-            super((id, under) -> new PassingTransport(under)); // which has the default
+            super((id, under) -> new PassingTransport(under)); // inherits the default disconnect
         }
 
         @Override
@@ -281,7 +281,7 @@ class BrokenTransportsTest {
 
         @Override
         protected Duration patience() {
-            return Duration.ofSeconds(5); // for another connection, which never comes
+            return Duration.ofSeconds(5); // the contract waits this long for a new connection
         }
     }
 
@@ -313,7 +313,7 @@ class BrokenTransportsTest {
     }
 
     @AfterEach
-    void let_the_leaked_threads_end() {
+    void release_the_leaked_threads() {
         leaked.countDown();
         leaked = new CountDownLatch(1);
     }
@@ -321,7 +321,7 @@ class BrokenTransportsTest {
     private static final String ORDER = "frames_keep_their_order_and_go_to_the_node_that_they_are_for";
 
     @Test
-    void the_transport_under_all_of_them_is_not_broken() {
+    void the_unmodified_transport_passes_the_contract() {
         assertThat(Contract.failuresOf(NotBroken.class)).isEmpty();
     }
 
@@ -350,14 +350,14 @@ class BrokenTransportsTest {
     }
 
     @Test
-    void a_transport_that_lets_in_whom_it_should_not_is_caught() {
+    void a_transport_that_admits_a_refused_peer_is_caught() {
         assertThat(Contract.failureOf(
                         IgnoresRefusals.class, "who_is_refused_by_the_one_it_dials_is_not_heard_until_it_is_admitted"))
                 .containsAnyOf("send: false to a node that refuses us", "connect: dials again when it is refused");
     }
 
     @Test
-    void a_transport_that_says_another_thing_than_the_refusal_is_caught() {
+    void a_transport_that_sends_a_handshake_instead_of_the_refusal_is_caught() {
         assertThat(Contract.failureOf(
                         GreetsThoughItRefuses.class,
                         "what_comes_with_a_refusal_is_judged_in_place_of_a_greeting_by_the_one_that_dialled"))
@@ -379,19 +379,19 @@ class BrokenTransportsTest {
     }
 
     @Test
-    void a_transport_that_dials_on_is_caught() {
+    void a_transport_that_ignores_a_disconnect_is_caught() {
         assertThat(Contract.failureOf(DialsOn.class, "after_another_connect_everything_begins_anew"))
                 .startsWith("connect: after a disconnect it begins anew");
     }
 
     @Test
-    void a_transport_that_answers_twice_is_caught() {
+    void a_transport_that_completes_a_request_twice_is_caught() {
         assertThat(Contract.failureOf(AnswersTwice.class, "somebody_unknown_is_asked_and_answers"))
                 .contains("ask: exactly one of the methods of an answer is called");
     }
 
     @Test
-    void a_transport_that_cannot_ask_says_so() {
+    void a_transport_that_does_not_implement_ask_fails_the_request_with_an_explanation() {
         List<String> told = new ArrayList<>();
         new PassingTransport(new LocalNetwork(1).transport(1))
                 .ask("local:2", Bytes.EMPTY, Bytes.EMPTY, new Transport.Answer() {
@@ -411,7 +411,7 @@ class BrokenTransportsTest {
     }
 
     @Test
-    void a_transport_whose_bulk_takes_the_room_of_other_frames_is_caught() {
+    void a_transport_whose_bulk_frames_share_the_queue_of_other_frames_is_caught() {
         assertThat(Contract.failureOf(SendsBulkWithTheRest.class, "a_full_queue_of_bulk_leaves_room_for_other_frames"))
                 .startsWith("send: does not wait for bulk");
     }

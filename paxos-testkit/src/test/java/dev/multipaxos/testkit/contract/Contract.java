@@ -17,12 +17,20 @@ final class Contract {
 
     private Contract() {}
 
-    /** Runs all of a contract. {@return the tests that failed, and what each said, up to what JUnit adds} */
+    /**
+     * Runs all tests of a contract.
+     *
+     * @return the message of each failed test by test name, without the suffix that JUnit adds
+     */
     static Map<String, String> failuresOf(Class<?> implementation) {
         return run(implementation, selectClass(implementation));
     }
 
-    /** Runs one test of a contract, which must fail. {@return what it said} */
+    /**
+     * Runs one test of a contract, which must fail.
+     *
+     * @return the failure message
+     */
     static String failureOf(Class<?> implementation, String test) {
         return Objects.requireNonNull(
                 run(implementation, selectMethod(implementation, test)).get(test), test);

@@ -5,7 +5,8 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
 /**
- * The snapshots of the storage of production, with keys; by night, since {@code EncryptionTest} asks for most of it.
+ * Runs the snapshot contract on an encrypted {@code FileStorage}. It runs only nightly, because {@code EncryptionTest}
+ * covers most of it.
  */
 @EnabledIfSystemProperty(named = "storage.enumeration", matches = "full")
 class EncryptedSnapshotContractTest extends FileSnapshotContractTest {

@@ -9,17 +9,20 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The storage of production, with keys; by night, since {@code EncryptionTest} asks for most of it. */
+/**
+ * Runs the storage contract on an encrypted {@code FileStorage}. It runs only nightly, because {@code EncryptionTest}
+ * covers most of it.
+ */
 @EnabledIfSystemProperty(named = "storage.enumeration", matches = "full")
 class EncryptedStorageContractTest extends DurableStorageContract {
 
-    @SuppressWarnings("NullAway.Init") // by JUnit
+    @SuppressWarnings("NullAway.Init") // set by JUnit
     @TempDir
     Path places;
 
     private int made;
 
-    /** {@return a file with a key that nobody else should use} */
+    /** {@return a key file with a key that is only for tests} */
     static StorageKeys keys(Path directory) {
         try {
             return StorageKeys.file(

@@ -8,11 +8,11 @@ import java.nio.file.Path;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The snapshots of the storage of production on a real disk. */
+/** Runs the snapshot contract on a {@code FileStorage} on a real disk. */
 class FileSnapshotContractTest extends SnapshotStoreContract {
 
     @TempDir
-    @SuppressWarnings("NullAway.Init") // by JUnit
+    @SuppressWarnings("NullAway.Init") // set by JUnit
     Path places;
 
     private int made;

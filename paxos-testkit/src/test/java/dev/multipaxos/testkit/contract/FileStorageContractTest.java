@@ -4,10 +4,10 @@ import dev.multipaxos.storage.FileStorage;
 import java.nio.file.Path;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The storage of production on a real disk, with segments so small that it often needs the next one. */
+/** Runs the storage contract on a {@code FileStorage} on a real disk, with small segments to force rotations. */
 class FileStorageContractTest extends DurableStorageContract {
 
-    @SuppressWarnings("NullAway.Init") // by JUnit
+    @SuppressWarnings("NullAway.Init") // set by JUnit
     @TempDir
     Path places;
 

@@ -3,7 +3,7 @@ package dev.multipaxos.testkit.contract;
 import dev.multipaxos.spi.DurableStorage;
 import dev.multipaxos.testkit.MemoryStorage;
 
-/** The storage for tests, which is its own disk, for contracts. */
+/** Provides a {@link MemoryStorage}, which also simulates its disk, to the contracts. */
 final class MemoryPlace implements StoragePlace {
     private MemoryStorage disk = new MemoryStorage();
 

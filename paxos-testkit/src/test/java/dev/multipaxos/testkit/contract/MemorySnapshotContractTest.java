@@ -1,6 +1,6 @@
 package dev.multipaxos.testkit.contract;
 
-/** The snapshots of the storage for tests. */
+/** Runs the snapshot contract on the in-memory storage. */
 class MemorySnapshotContractTest extends SnapshotStoreContract {
 
     @Override

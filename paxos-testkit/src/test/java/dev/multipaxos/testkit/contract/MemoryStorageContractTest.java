@@ -1,6 +1,6 @@
 package dev.multipaxos.testkit.contract;
 
-/** The storage for tests: it is its own disk. */
+/** Runs the storage contract on the in-memory storage. */
 class MemoryStorageContractTest extends DurableStorageContract {
 
     @Override

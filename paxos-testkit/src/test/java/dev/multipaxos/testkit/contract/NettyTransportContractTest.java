@@ -14,7 +14,10 @@ import java.time.Duration;
 import java.util.function.Consumer;
 import java.util.zip.CRC32C;
 
-/** The transport of production, over the loopback. Its client here knows of it what {@code docs/internals/transport.md} says. */
+/**
+ * Runs the transport contract on the Netty transport over loopback. The test client implements the framing that {@code
+ * docs/internals/transport.md} describes.
+ */
 class NettyTransportContractTest extends TransportContract {
 
     @Override
@@ -24,7 +27,7 @@ class NettyTransportContractTest extends TransportContract {
 
     @Override
     protected boolean mayOutliveClose(Thread thread) {
-        return thread.getName().startsWith("globalEventExecutor"); // Netty's, for the whole process; ends by itself
+        return thread.getName().startsWith("globalEventExecutor"); // Netty's global thread, which exits by itself
     }
 
     @Override
@@ -54,7 +57,7 @@ class NettyTransportContractTest extends TransportContract {
             socket = new Socket(InetAddress.getLoopbackAddress(), port);
             out = new DataOutputStream(socket.getOutputStream());
             write(HELLO, hello);
-            // the greeting goes first and data after it was answered: the answer is read before anything is sent
+            // Data may be sent only after the handshake, so its response is read here first.
             DataInputStream in = new DataInputStream(socket.getInputStream());
             reader = new Thread(() -> read(in, frames), "contract-client");
             int kind = frame(in, frame -> {});
@@ -80,7 +83,7 @@ class NettyTransportContractTest extends TransportContract {
                     frame(in, frames);
                 }
             } catch (IOException e) {
-                // closed by either side
+                // One of the two sides has closed the connection.
             }
         }
 

@@ -14,7 +14,7 @@ import java.time.Duration;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The transport of production with TLS between the nodes. The clients here have none. */
+/** Runs the transport contract on the Netty transport with TLS between the nodes. The clients use plaintext. */
 class TlsTransportContractTest extends NettyTransportContractTest {
 
     private static final String KEY = " -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes";
@@ -23,7 +23,7 @@ class TlsTransportContractTest extends NettyTransportContractTest {
     private static Path files;
 
     @BeforeAll
-    static void make_an_authority() {
+    static void create_a_certificate_authority() {
         assumeTrue(openssl("version").startsWith("OpenSSL 3"), "OpenSSL 3 is needed to make certificates");
         openssl("req -x509 -days 365 -subj /CN=authority -keyout ca.key -out ca.pem" + KEY);
     }

@@ -28,27 +28,27 @@ class ExplorerTest {
     }
 
     @Test
-    void two_leaders_one_slot_and_a_crash_are_right_in_every_state() {
+    void two_leaders_one_slot_and_a_crash_are_safe_in_every_state() {
         assertFinishedAndRight(new Bounds(3, 2, 2, 1, 1, 1, false, true), 4_000);
     }
 
     @Test
-    void two_slots_of_two_leaders_are_right_in_every_state() {
+    void two_leaders_and_two_slots_are_safe_in_every_state() {
         assertFinishedAndRight(new Bounds(3, 2, 2, 2, 2, 0, false, true), 10_000);
     }
 
     @Test
-    void two_slots_in_a_window_of_one_are_right_in_every_state() {
+    void two_slots_in_a_window_of_one_are_safe_in_every_state() {
         assertFinishedAndRight(new Bounds(3, 1, 2, 2, 1, 0, false, true), 1_000);
     }
 
     @Test
-    void three_ballots_are_right_in_every_state() {
+    void three_ballots_are_safe_in_every_state() {
         assertFinishedAndRight(new Bounds(3, 2, 3, 1, 1, 0, false, true), 10_000);
     }
 
     @Test
-    void a_slow_disk_and_a_crash_do_no_harm() {
+    void a_slow_disk_and_a_crash_are_safe_in_every_state() {
         assertFinishedAndRight(new Bounds(3, 1, 2, 1, 1, 1, true, true), 3_000);
     }
 
@@ -59,19 +59,19 @@ class ExplorerTest {
     }
 
     @Test
-    void one_member_becomes_another_and_all_is_right_in_every_state() {
+    void replacing_the_only_member_is_safe_in_every_state() {
         assertFinishedAndRight(changing(2, 2, 1, 1, List.of(1), List.of(2)), 3_000);
         assertFinishedAndRight(changing(2, 3, 2, 0, List.of(1), List.of(2)), 1_500);
     }
 
     @Test
-    void one_of_two_members_is_replaced_and_all_is_right_in_every_state() {
+    void replacing_one_of_two_members_is_safe_in_every_state() {
         assertFinishedAndRight(changing(1, 2, 1, 0, List.of(1, 2), List.of(2, 3)), 10_000);
     }
 
-    /** All states are {@code bin/nightly}'s. */
+    /** Explores only some states. {@code bin/nightly} explores all of them. */
     @Test
-    void one_of_two_members_is_replaced_while_two_slots_are_open() {
+    void replacing_one_of_two_members_with_two_slots_in_flight_is_safe() {
         Result result = new Explorer(changing(2, 3, 2, 0, List.of(1, 2), List.of(2, 3)), Sabotage.NONE)
                 .run(10_000, Long.MAX_VALUE, progress -> {});
         assertThat(result.violation())
@@ -80,12 +80,12 @@ class ExplorerTest {
     }
 
     @Test
-    void without_the_reduction_the_same_is_right() {
+    void the_protocol_is_also_safe_without_the_state_reduction() {
         assertFinishedAndRight(new Bounds(2, 2, 2, 1, 1, 0, false, false), 300);
     }
 
     @Test
-    void who_stops_at_a_limit_does_not_say_that_it_finished() {
+    void an_exploration_that_stops_at_a_limit_is_reported_as_unfinished() {
         Result result = new Explorer(new Bounds(3, 2, 2, 1, 1, 1, false, true), Sabotage.NONE)
                 .run(500, Long.MAX_VALUE, progress -> {});
         assertThat(result.finished()).isFalse();
@@ -94,7 +94,7 @@ class ExplorerTest {
     }
 
     @Test
-    void the_states_are_the_same_each_time() {
+    void an_exploration_is_deterministic() {
         Bounds bounds = new Bounds(3, 1, 1, 1, 1, 1, false, true);
         Result once = explore(bounds, Sabotage.NONE);
         Result again = explore(bounds, Sabotage.NONE);
@@ -113,7 +113,7 @@ class ExplorerTest {
     }
 
     @Test
-    void the_command_says_how_it_ended() {
+    void the_command_prints_that_it_finished() {
         StringWriter out = new StringWriter();
         int code = Explore.commandLine()
                 .setOut(new PrintWriter(out))
@@ -133,7 +133,7 @@ class ExplorerTest {
                 "--change-to | 4 | explore: members must be acceptors, 1 to 3, but [4] are asked for",
                 "--change-to | 1 | explore: there must be more slots than alpha where members change, or they never decide; there are 2, and alpha is 2"
             })
-    void the_command_refuses_numbers_that_make_no_sense_in_one_line(String option, String value, String line) {
+    void the_command_rejects_invalid_numbers_with_a_one_line_message(String option, String value, String line) {
         StringWriter err = new StringWriter();
         CommandLine command = Explore.commandLine().setErr(new PrintWriter(err, true));
         assertThat(command.execute(option, value)).isEqualTo(2);

@@ -10,32 +10,32 @@ import dev.multipaxos.core.Quorums;
 import java.util.List;
 import java.util.function.UnaryOperator;
 
-/** Bugs between the parts of a node, each with the check that must find it. */
+/** Bugs that are injected between the components of a node, each with the check that must detect it. */
 enum PlantedBug {
-    /** The driver is told that a record is durable as soon as it was appended. */
+    /** A record is reported to the driver as durable as soon as it is appended. */
     ANSWER_BEFORE_DURABLE("durable before said", 2, new Sabotage() {
         @Override
         public boolean answersBeforeDurable() {
             return true;
         }
     }),
-    /** A promise does not tell the candidate what was voted for. */
+    /** A promise omits the acceptor's votes. */
     PROMISE_WITHOUT_VOTES("agreement", 16, promises(promise -> with(promise, List.of()))),
-    /** Of two votes in one slot the candidate takes the one of the lower ballot. */
+    /** Of two votes in one slot, the candidate selects the one with the lower ballot. */
     LOWEST_BALLOT_WINS(
             "agreement",
             22,
             promises(promise -> with(
                     promise,
                     promise.entries().stream().map(PlantedBug::upsideDown).toList()))),
-    /** One node takes its own vote for a quorum. */
+    /** One node treats its own vote as a quorum. */
     QUORUM_OF_ONE("chosen before executed", 10, new Sabotage() {
         @Override
         public Configuration configuration(int node, Configuration configuration) {
             return node == 1 ? new Configuration(new Quorums(3, 3, 1), 1, 2, 3) : configuration;
         }
     }),
-    /** A node that starts again has forgotten its promise, as far as no vote tells it. */
+    /** A restarted node forgets its promise, except for the ballots of its votes. */
     PROMISE_FORGOTTEN(
             "promises only rise",
             6,
@@ -44,9 +44,9 @@ enum PlantedBug {
                     disk.base(),
                     disk.chosenUpTo(),
                     disk.entries()))),
-    /** A node that starts again has forgotten what it voted for. */
+    /** A restarted node forgets its votes. */
     VOTES_FORGOTTEN("agreement", 18, starts(disk -> new Durable(disk.promised(), disk.base(), disk.base(), List.of()))),
-    /** A watermark covers what no quorum has voted for. */
+    /** A watermark covers a slot that no quorum has voted for. */
     WATERMARK_TOO_HIGH("chosen before executed", 10, new Sabotage() {
         @Override
         public Message arrives(int from, int to, Message message) {
@@ -59,7 +59,7 @@ enum PlantedBug {
     private final String check;
     private final int stepsMax;
 
-    @SuppressWarnings("ImmutableEnumChecker") // without state
+    @SuppressWarnings("ImmutableEnumChecker") // stateless
     private final Sabotage sabotage;
 
     PlantedBug(String check, int stepsMax, Sabotage sabotage) {
@@ -72,7 +72,7 @@ enum PlantedBug {
         return check;
     }
 
-    /** {@return how many steps the shortest way there may have} */
+    /** {@return the maximum length of the shortest trace that reveals the bug} */
     int stepsMax() {
         return stepsMax;
     }

@@ -18,9 +18,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * With the reduction and without, the nodes of a cluster come to the same promises, votes and choices, all nodes together, up to the
- * names of ballots and of the two nodes that campaign. Once nobody campaigns any more, votes below a promise are not compared: that
- * they do not matter then is what the reduction says.
+ * Checks that the cluster reaches the same combinations of promises, votes and chosen values with and without the state
+ * reduction, up to renaming of the ballots and of the two proposers. After the last campaign, votes below a promise are
+ * not compared, because the reduction assumes that they no longer matter.
  */
 class ReductionTest {
 
@@ -33,7 +33,7 @@ class ReductionTest {
         "2, 1, 1, 2, 2, 0, false",
         "2, 1, 1, 1, 1, 1, true"
     })
-    void the_same_states_of_all_nodes_are_reached_without_it(
+    void the_same_cluster_states_are_reached_with_and_without_the_reduction(
             int acceptors, int proposers, int ballots, int slots, int alpha, int crashes, boolean slowDisk) {
         Set<String> reduced = seen(new Bounds(acceptors, proposers, ballots, slots, alpha, crashes, slowDisk, true));
         Set<String> full = seen(new Bounds(acceptors, proposers, ballots, slots, alpha, crashes, slowDisk, false));
@@ -51,7 +51,7 @@ class ReductionTest {
         return seen;
     }
 
-    /** The lower one of its names with the proposers as they are, and exchanged. */
+    /** {@return the canonical name of a state: the lower of its names with and without swapping the proposers} */
     private static String name(Bounds bounds, List<Local> nodes, int[] campaigned) {
         List<Integer> order =
                 IntStream.rangeClosed(1, bounds.acceptors()).boxed().toList();
@@ -83,7 +83,7 @@ class ReductionTest {
         return name.toString();
     }
 
-    /** Ballots by their rank, with the name of the node that campaigned. */
+    /** Names each ballot by its rank and by the node that campaigned with it. */
     private static Map<String, String> names(int[] campaigned, List<Integer> order) {
         Map<String, String> names = new TreeMap<>();
         int rank = 0;
@@ -124,7 +124,7 @@ class ReductionTest {
         return null;
     }
 
-    /** Values say the ballot at which they were proposed first. */
+    /** Names a value. Each value contains the ballot at which it was first proposed. */
     private static String name(Value value, Map<String, String> names) {
         if (!(value instanceof Value.Batch batch)) {
             return "no-op";

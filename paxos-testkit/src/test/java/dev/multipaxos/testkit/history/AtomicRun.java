@@ -11,8 +11,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Clients of an object that is linearizable because it executes one command after the other: what they see, and in which order
- * it happened. A seed decides everything.
+ * Simulates clients of an object that executes one command at a time and is therefore linearizable. It records the
+ * history that the clients see and the order of execution. The seed determines the entire run.
  */
 final class AtomicRun<S, C, R> {
 
@@ -22,7 +22,7 @@ final class AtomicRun<S, C, R> {
         NOT_EXECUTED
     }
 
-    /** A call that is open, or one that its client gave up and that is still on its way. */
+    /** A pending call, or a call that its client abandoned but that may still be executed. */
     private final class Call {
         final long id;
         final C command;
@@ -53,9 +53,9 @@ final class AtomicRun<S, C, R> {
     }
 
     /**
-     * Runs.
+     * Runs a simulation.
      *
-     * @param troubles of 100 calls, how many have an unknown outcome, and how many a definite failure
+     * @param troubles the percentage of calls with an unknown outcome, and also the percentage that fail definitely
      */
     static <S, C, R> AtomicRun<S, C, R> run(
             Specification<S, C, R> specification,
@@ -111,7 +111,7 @@ final class AtomicRun<S, C, R> {
         }
     }
 
-    /** Two commands in each slot. What leaves the state as it is is a read. */
+    /** Executes a call. Each slot has two commands. A command that leaves the state unchanged counts as a read. */
     private void execute(Call call) {
         Object partition = specification.partition(call.command);
         S state = states.getOrDefault(partition, specification.initial());

@@ -19,7 +19,10 @@ import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-/** Anomalies that were planted, each beside its neighbour that is none. Columns: client, invoked, returned, command, answer. */
+/**
+ * Tests planted anomalies, each next to a similar history that is linearizable. The arguments of an operation are:
+ * client, invocation time, return time, command, response.
+ */
 class LinearizabilityCheckerTest {
 
     private static Scene<KeyValue.Command<String, Integer>, Optional<Integer>> map() {
@@ -50,7 +53,7 @@ class LinearizabilityCheckerTest {
     }
 
     @Test
-    void a_stale_read_is_found_and_blamed_with_the_two_writes_that_it_mixes_up() {
+    void a_stale_read_is_found_and_blamed_together_with_the_write_that_it_missed() {
         assertBlames(
                 verdict(map().answered(1, 1, 2, put("y", 7), NONE)
                         .answered(1, 3, 4, put("x", 1), NONE)
@@ -63,7 +66,7 @@ class LinearizabilityCheckerTest {
     }
 
     @Test
-    void a_read_beside_a_write_sees_the_old_or_the_new_value_and_no_later_one_the_old() {
+    void a_read_concurrent_with_a_write_sees_either_value_but_later_reads_never_go_back() {
         Scene<KeyValue.Command<String, Integer>, Optional<Integer>> scene = map().answered(1, 1, 2, put("x", 1), NONE)
                 .answered(1, 3, 10, put("x", 2), some(1))
                 .answered(2, 4, 5, get("x"), some(1))
@@ -80,7 +83,7 @@ class LinearizabilityCheckerTest {
     }
 
     @Test
-    void a_write_that_was_acknowledged_and_is_gone_is_found() {
+    void a_lost_acknowledged_write_is_found() {
         assertBlames(verdict(map().answered(1, 1, 2, put("x", 1), NONE).answered(2, 3, 4, get("x"), NONE)), 1L, 2L);
     }
 
@@ -104,7 +107,7 @@ class LinearizabilityCheckerTest {
     }
 
     @Test
-    void a_call_of_unknown_outcome_may_not_take_effect_twice_nor_be_undone_nor_before_it_was_made() {
+    void a_call_of_unknown_outcome_cannot_take_effect_twice_be_undone_or_precede_its_invocation() {
         assertBlames(
                 counter(new Scene<Integer, Integer>()
                         .unknown(1, 1, 2, 1)
@@ -123,7 +126,7 @@ class LinearizabilityCheckerTest {
     }
 
     @Test
-    void the_phantom_of_a_failed_call_is_found_and_named() {
+    void a_failed_call_that_took_effect_is_found_and_named() {
         Verdict<?, ?> verdict = verdict(map().answered(1, 1, 2, put("x", 1), NONE)
                 .notExecuted(2, 3, 4, put("x", 2))
                 .answered(3, 5, 6, get("x"), some(2)));
@@ -134,7 +137,7 @@ class LinearizabilityCheckerTest {
     }
 
     @Test
-    void a_failed_call_that_left_no_trace_is_left_out() {
+    void a_failed_call_without_effect_is_omitted_from_the_order() {
         assertExplains(
                 verdict(map().answered(1, 1, 2, put("x", 1), NONE)
                         .notExecuted(2, 3, 4, put("x", 2))
@@ -144,7 +147,7 @@ class LinearizabilityCheckerTest {
     }
 
     @Test
-    void a_write_that_was_only_acknowledged_happened_in_time() {
+    void a_write_acknowledged_without_a_result_takes_effect_before_it_returns() {
         Scene<KeyValue.Command<String, Integer>, Optional<Integer>> scene = map().executed(1, 1, 2, put("x", 1))
                 .executed(1, 3, 6, put("x", 2))
                 .executed(3, 4, 5, get("x"));
@@ -153,7 +156,7 @@ class LinearizabilityCheckerTest {
     }
 
     @Test
-    void a_write_that_changes_nothing_at_first_may_still_happen_later() {
+    void a_write_of_the_current_value_may_be_ordered_after_a_concurrent_write() {
         assertExplains(
                 new LinearizabilityChecker<>(ACKNOWLEDGING)
                         .check(new Scene<Integer, Integer>()
@@ -167,7 +170,7 @@ class LinearizabilityCheckerTest {
     }
 
     @Test
-    void of_equal_commands_that_are_excused_the_one_that_returned_first_does_not_have_to_wait() {
+    void of_two_equal_excused_commands_the_one_that_returned_first_may_be_ordered_first() {
         List<Operation<Integer, Integer>> operations = new Scene<Integer, Integer>()
                 .answered(1, 1, 10, 1, 9)
                 .answered(2, 2, 3, 1, 9)
@@ -180,8 +183,8 @@ class LinearizabilityCheckerTest {
     }
 
     @Test
-    @SuppressWarnings("NullAway") // does not know that these types may be null
-    void null_is_an_answer_and_a_state_like_others() {
+    @SuppressWarnings("NullAway") // NullAway cannot infer that these type arguments are nullable
+    void null_is_a_valid_response_and_a_valid_state() {
         Specification<String, String, String> last = Specification.of(null, (before, word) -> new Step<>(word, before));
         Scene<String, String> scene = new Scene<String, String>().answered(1, 1, 2, "a", null);
         assertExplains(new LinearizabilityChecker<>(last).check(scene.history()), 1L);
@@ -224,7 +227,7 @@ class LinearizabilityCheckerTest {
     }
 
     @Test
-    void a_value_that_nobody_wrote_is_found() {
+    void a_value_that_no_client_wrote_is_found() {
         assertBlames(verdict(map().answered(1, 1, 4, put("x", 1), NONE).answered(2, 2, 3, get("x"), some(2))), 2L);
     }
 
@@ -245,7 +248,7 @@ class LinearizabilityCheckerTest {
     }
 
     @Test
-    void operations_at_one_time_overlap() {
+    void operations_with_equal_return_and_invocation_times_overlap() {
         assertExplains(verdict(map().answered(1, 1, 2, put("x", 1), NONE).answered(2, 2, 3, get("x"), NONE)), 2L, 1L);
     }
 
@@ -263,7 +266,7 @@ class LinearizabilityCheckerTest {
     }
 
     @Test
-    void a_counter_example_is_a_table_that_can_be_read() {
+    void a_counterexample_is_printed_as_a_table() {
         Verdict<?, ?> verdict = verdict(map().answered(1, 1, 2, put("x", 1), NONE)
                 .unknown(3, 2, 9, put("x", 3))
                 .answered(1, 3, 6, put("x", 2), some(1))
@@ -279,7 +282,10 @@ class LinearizabilityCheckerTest {
         assertThatThrownBy(verdict::orThrow).isInstanceOf(AssertionError.class).hasMessage(verdict.message());
     }
 
-    /** Each order of the calls that overlap leads to a queue of its own, and none to the answer. */
+    /**
+     * Builds a hard history: each order of the overlapping calls gives a different queue, and none explains the
+     * response.
+     */
     private static Scene<Integer, Integer> hard(int calls) {
         Scene<Integer, Integer> scene = new Scene<>();
         for (int i = 1; i <= calls; i++) {
@@ -292,7 +298,7 @@ class LinearizabilityCheckerTest {
             Specification.of(List.of(), Samples::queue, number -> number == 1_000);
 
     @Test
-    void a_search_that_is_too_hard_ends_undecided_and_says_what_was_hard_and_how_to_allow_more() {
+    void a_search_that_exceeds_its_step_limit_is_undecided_and_explains_how_to_raise_the_limit() {
         Verdict<Integer, Integer> verdict = new LinearizabilityChecker<>(QUEUE, 10_000).check(hard(40).history());
         assertThat(verdict.kind()).isEqualTo(Verdict.Kind.UNDECIDED);
         assertThat(verdict.steps()).isEqualTo(10_000);
@@ -306,13 +312,13 @@ class LinearizabilityCheckerTest {
     }
 
     @Test
-    void a_partition_that_is_wrong_decides_though_another_is_too_hard() {
+    void a_violation_in_one_partition_is_reported_even_if_another_is_undecided() {
         History<Integer, Integer> history = hard(40).answered(1, 5, 6, 1_000, 7).history();
         assertBlames(new LinearizabilityChecker<>(QUEUES, 10_000).check(history), 42L);
     }
 
     @Test
-    void writes_of_unknown_outcome_make_a_register_no_harder() {
+    void many_writes_of_unknown_outcome_keep_the_search_of_a_register_small() {
         Scene<KeyValue.Command<String, Integer>, Optional<Integer>> scene = map();
         for (int i = 0; i < 400; i++) {
             scene.unknown(i, 1, 2, put("x", i));
@@ -323,7 +329,7 @@ class LinearizabilityCheckerTest {
     }
 
     @Test
-    void equal_commands_of_unknown_outcome_are_not_told_apart() {
+    void equal_commands_of_unknown_outcome_are_treated_as_interchangeable() {
         Scene<Integer, Integer> scene = new Scene<>();
         for (int i = 0; i < 60; i++) {
             scene.unknown(i, i, i + 1, 1);

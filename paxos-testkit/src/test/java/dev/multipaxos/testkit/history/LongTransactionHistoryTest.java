@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.OptionalLong;
 import org.junit.jupiter.api.Test;
 
-/** Histories on which a recursion would overflow, and on which an arrow for each pair would not fit into memory. */
+/** Tests histories so long that recursion would overflow the stack and an edge per pair would exhaust the heap. */
 class LongTransactionHistoryTest {
 
     private static final int LENGTH = 50_000;
@@ -18,7 +18,7 @@ class LongTransactionHistoryTest {
     private final List<Transaction<String, Integer>> history = new ArrayList<>();
 
     @Test
-    void one_stale_read_after_a_long_history_is_a_circle_of_two() {
+    void one_stale_read_after_a_long_history_is_a_cycle_of_two() {
         for (int i = 0; i < LENGTH; i++) {
             add(i, i + 3, List.of(Step.read("r", i % 5 == 0 ? null : i - 1), Step.write("r", i % 5 == 4 ? null : i)));
         }
@@ -34,7 +34,7 @@ class LongTransactionHistoryTest {
     }
 
     @Test
-    void many_readers_that_all_end_before_many_appenders_begin_are_right() {
+    void many_readers_that_all_end_before_many_appenders_begin_are_serializable() {
         for (int i = 0; i < LENGTH / 2; i++) {
             add(0, 1, List.of(Step.readList("x", List.of())));
         }
@@ -45,7 +45,7 @@ class LongTransactionHistoryTest {
     }
 
     @Test
-    void a_circle_through_ten_thousand_transactions_is_found() {
+    void a_cycle_through_ten_thousand_transactions_is_found() {
         int length = 10_000;
         for (int i = 0; i < length; i++) {
             add(0, 1, List.of(Step.read("r" + i, null), Step.write("r" + (i + 1) % length, i)));

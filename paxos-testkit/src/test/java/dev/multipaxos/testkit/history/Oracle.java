@@ -6,7 +6,10 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** The definition of linearizability, word by word: every order of every choice of operations is tried. For very small histories. */
+/**
+ * A brute-force check of the definition of linearizability, for very small histories. It tries every order of every
+ * subset of the operations.
+ */
 final class Oracle {
 
     private Oracle() {}
@@ -16,8 +19,8 @@ final class Oracle {
     }
 
     /**
-     * Of those that are excused it does not matter whether they were executed in time or never, and what they were
-     * answered.
+     * {@return whether a history is linearizable if the excused operations may be omitted and their responses are
+     * ignored}
      */
     static <S, C, R> boolean isLinearizable(
             Specification<S, C, R> specification, History<C, R> history, List<Operation<C, R>> excused) {
@@ -60,7 +63,7 @@ final class Oracle {
         return false;
     }
 
-    /** Whether this order keeps who preceded whom and gives the answers. */
+    /** {@return whether an order respects real time and produces the recorded responses} */
     static <S, C, R> boolean explains(Specification<S, C, R> specification, List<Operation<C, R>> order) {
         return explains(specification, order, List.of());
     }

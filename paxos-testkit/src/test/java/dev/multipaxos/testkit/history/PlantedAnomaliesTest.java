@@ -16,14 +16,15 @@ import java.util.function.Function;
 import org.junit.jupiter.api.Test;
 
 /**
- * Histories as test runs of databases leave them: clients share a register, some calls time out, and writes are only
- * acknowledged. One read is changed to a value that had been replaced before it was called. A seed decides everything.
+ * Tests histories like those of database tests: clients share a register, some calls time out, and writes are
+ * acknowledged without a result. One read is changed to return a value that had been overwritten before the read was
+ * invoked. The seed determines the entire history.
  */
 class PlantedAnomaliesTest {
 
     private static final KeyValue<String, Integer> MAP = new KeyValue<>();
 
-    /** Every value is written once. */
+    /** Generates commands that write each value only once. */
     private static Function<SplittableRandom, Command<String, Integer>> commands() {
         AtomicInteger value = new AtomicInteger();
         return random -> random.nextInt(3) == 0 ? new Put<>("x", value.incrementAndGet()) : new Get<>("x");
@@ -41,7 +42,7 @@ class PlantedAnomaliesTest {
                 .toList());
     }
 
-    /** An old value, and the last read that no order can let see it. */
+    /** {@return the last read, changed to return an old value that no order can explain} */
     private static Operation<Command<String, Integer>, Optional<Integer>> stale(
             History<Command<String, Integer>, Optional<Integer>> history) {
         List<Operation<Command<String, Integer>, Optional<Integer>>> writes = history.operations().stream()
@@ -90,12 +91,12 @@ class PlantedAnomaliesTest {
     }
 
     @Test
-    void a_stale_read_of_five_clients_whose_calls_time_out_is_found_and_blamed_with_few_others() {
+    void a_stale_read_among_five_clients_with_timeouts_is_found_with_a_small_counterexample() {
         assertFound(100, 5, 170, 15);
     }
 
     @Test
-    void a_stale_read_of_ten_clients_is_found_and_blamed_with_few_others() {
+    void a_stale_read_among_ten_clients_is_found_with_a_small_counterexample() {
         assertFound(50, 10, 400, 2);
     }
 }

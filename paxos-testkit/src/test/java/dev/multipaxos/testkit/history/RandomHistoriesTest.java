@@ -20,7 +20,7 @@ import java.util.function.Function;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** Both checkers on histories that a seed made, against what is known of them and against the {@link Oracle}. */
+/** Tests both checkers on random histories, against known results and against the {@link Oracle}. */
 class RandomHistoriesTest {
 
     private static final int SMALL_HISTORIES = 4_000;
@@ -55,10 +55,10 @@ class RandomHistoriesTest {
         return answered.length == 0 ? -1 : answered[random.nextInt(answered.length)];
     }
 
-    // ---- histories of an object that is linearizable ----
+    // ---- histories of a linearizable object ----
 
     @Test
-    void what_an_atomic_object_did_is_linearizable_and_its_log_explains_it() {
+    void the_history_of_an_atomic_object_is_linearizable_and_its_log_explains_it() {
         for (long seed = 1; seed <= 200; seed++) {
             SplittableRandom random = new SplittableRandom(seed);
             AtomicRun<?, Command<String, Integer>, Optional<Integer>> run = AtomicRun.run(
@@ -85,7 +85,7 @@ class RandomHistoriesTest {
     }
 
     @Test
-    void one_impossible_answer_is_found_by_both_and_blamed_by_the_search() {
+    void an_impossible_response_is_found_by_both_checkers_and_blamed_by_the_search() {
         for (long seed = 1; seed <= 200; seed++) {
             SplittableRandom random = new SplittableRandom(seed);
             AtomicRun<?, Command<String, Integer>, Optional<Integer>> run =
@@ -134,26 +134,26 @@ class RandomHistoriesTest {
                 .count();
     }
 
-    // ---- histories of which nothing is known ----
+    // ---- histories whose verdict is not known in advance ----
 
     @Test
-    void registers_are_judged_as_by_the_definition() {
+    void verdicts_on_registers_match_the_oracle() {
         compareWithOracle(
                 MAP, mapCommands(2, 2), random -> random.nextInt(3) == 0 ? Optional.empty() : some(random.nextInt(2)));
     }
 
     @Test
-    void registers_that_only_acknowledge_writes_are_judged_as_by_the_definition() {
+    void verdicts_on_registers_that_only_acknowledge_writes_match_the_oracle() {
         compareWithOracle(ACKNOWLEDGING, random -> random.nextInt(4), random -> random.nextInt(4));
     }
 
     @Test
-    void counters_are_judged_as_by_the_definition() {
+    void verdicts_on_counters_match_the_oracle() {
         compareWithOracle(COUNTER, random -> random.nextInt(3), random -> random.nextInt(4));
     }
 
     @Test
-    void queues_are_judged_as_by_the_definition() {
+    void verdicts_on_queues_match_the_oracle() {
         compareWithOracle(QUEUE, random -> random.nextInt(3), random -> random.nextInt(3));
     }
 
@@ -185,7 +185,7 @@ class RandomHistoriesTest {
                 .isBetween(SMALL_HISTORIES / 5, SMALL_HISTORIES * 4 / 5);
     }
 
-    /** Up to six operations of an atomic object or of chaos, with some answers changed, and some not known. */
+    /** Generates up to six operations of an atomic object, and then changes or removes some responses. */
     private static <S, C, R> History<C, R> small(
             Specification<S, C, R> specification,
             SplittableRandom random,
@@ -210,7 +210,10 @@ class RandomHistoriesTest {
         return history;
     }
 
-    /** No order explains those that are blamed, were all others excused; without any one of them, some order does. */
+    /**
+     * Checks that the counterexample is minimal: no order explains the blamed operations even if all others are
+     * excused, but some order does if any blamed operation is excused too.
+     */
     private static <S, C, R> void assertBlamesTheFewest(
             Specification<S, C, R> specification, History<C, R> history, Verdict<C, R> verdict, String said) {
         List<Operation<C, R>> blamed = verdict.operations();

@@ -17,9 +17,7 @@ import java.util.Random;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-/**
- * The checker of transactions against {@link SerialOrders}, on small histories of a database that is sometimes wrong.
- */
+/** Compares the transaction checker with {@link SerialOrders} on small histories of a database with random faults. */
 class RandomTransactionsTest {
 
     private static final int HISTORIES = Integer.getInteger("histories", 700);
@@ -27,19 +25,19 @@ class RandomTransactionsTest {
     private final Set<Kind> kinds = EnumSet.noneOf(Kind.class);
 
     @Test
-    void on_lists_the_verdicts_are_those_of_the_definition() {
+    void verdicts_on_lists_match_the_definition() {
         compare(List.of("list a", "list b"), false);
         assertThat(kinds).containsAll(EnumSet.complementOf(EnumSet.of(Kind.G0, Kind.G1B, Kind.G1C)));
     }
 
     @Test
-    void on_registers_beside_a_list_the_verdicts_are_those_of_the_definition() {
+    void verdicts_on_registers_and_a_list_match_the_definition() {
         compare(List.of("x", "y", "list a"), false);
         assertThat(kinds).contains(Kind.G0, Kind.G1A, Kind.G1C, Kind.G_SINGLE, Kind.G2);
     }
 
     @Test
-    void with_deletions_no_anomaly_is_made_up() {
+    void deletions_cause_no_false_anomalies() {
         compare(List.of("x", "y"), true);
         assertThat(kinds).contains(Kind.G_SINGLE, Kind.WRONG_READ);
     }
@@ -69,8 +67,8 @@ class RandomTransactionsTest {
     private void agree(Optional<Anomaly> found, boolean explained, boolean complete, Order order, List<?> history) {
         found.ifPresent(anomaly -> kinds.add(anomaly.kind()));
         if (explained ? found.isPresent() : complete && found.isEmpty()) {
-            throw new AssertionError("under " + order + " the definition says " + explained + ", the checker " + found
-                    + ", of " + history);
+            throw new AssertionError("under " + order + ", serializable by the definition: " + explained
+                    + ", anomaly found by the checker: " + found + ", history: " + history);
         }
     }
 

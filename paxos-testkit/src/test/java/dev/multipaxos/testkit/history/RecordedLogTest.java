@@ -10,12 +10,12 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
-/** The example of {@code docs/guide/linearizability.md} for logs. */
+/** Runs the example of {@code docs/guide/linearizability.md} that checks a recorded log. */
 class RecordedLogTest {
 
     record Command(String function, String value) {}
 
-    /** One register, which can be read, written, and changed from one value to another. */
+    /** A register with read, write and compare-and-set. */
     static final Specification<String, Command, String> REGISTER =
             Specification.of("nil", (value, command) -> switch (command.function()) {
                 case "read" -> new Step<>(value, value);
@@ -31,7 +31,7 @@ class RecordedLogTest {
 
     static History<Command, String> read(Iterable<String> log) {
         Recorder<Command, String> recorder = new Recorder<>();
-        Map<String, Long> calls = new HashMap<>(); // each process has one at a time
+        Map<String, Long> calls = new HashMap<>(); // one pending call per process
         for (String line : log) {
             Matcher event = EVENT.matcher(line);
             if (!event.find()) {
@@ -62,7 +62,7 @@ class RecordedLogTest {
         return new LinearizabilityChecker<>(REGISTER).check(read(log.lines().toList()));
     }
 
-    /** A write that timed out is read, and so are the values that two others have written at a time. */
+    /** A log with two concurrent updates, and with a read that returns the value of a timed-out write. */
     private static final String LOG = """
             INFO  jepsen.util - 0\t:invoke\t:read\tnil
             INFO  jepsen.util - 1\t:invoke\t:write\t1
@@ -93,7 +93,7 @@ class RecordedLogTest {
     }
 
     @Test
-    void a_value_that_comes_back_is_found_in_a_log() {
+    void a_read_of_an_overwritten_value_is_found_in_a_log() {
         Verdict<Command, String> verdict = verdict(LOG + "4 :invoke :read nil\r\n4 :ok :read 3\r\n");
         assertThat(verdict.kind()).isEqualTo(Verdict.Kind.NOT_LINEARIZABLE);
         assertThat(verdict.operations().stream().map(Operation::id)).containsExactly(5L, 6L);

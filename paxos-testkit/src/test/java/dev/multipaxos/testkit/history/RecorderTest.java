@@ -20,7 +20,7 @@ class RecorderTest {
     }
 
     @Test
-    void events_are_numbered_and_calls_that_are_open_have_an_unknown_outcome() {
+    void events_are_numbered_and_pending_calls_have_an_unknown_outcome() {
         long first = recorder.invoked(1, 7);
         long second = recorder.invoked(2, 8);
         recorder.answered(second, 80);
@@ -36,7 +36,7 @@ class RecorderTest {
     }
 
     @Test
-    void a_clock_that_stands_still_does_not_hide_who_preceded_whom() {
+    void the_order_of_events_is_preserved_while_the_clock_does_not_advance() {
         AtomicInteger clock = new AtomicInteger(100);
         Recorder<Integer, Integer> timed = new Recorder<>(clock::get);
         timed.answered(timed.invoked(1, 1), 1);
@@ -49,7 +49,7 @@ class RecorderTest {
     }
 
     @Test
-    void a_call_says_itself_what_became_of_it() {
+    void the_outcome_of_a_call_is_derived_from_its_future() {
         CompletableFuture<Integer> open = new CompletableFuture<>();
         CompletableFuture<Integer> call = recorder.record(1, 1, () -> open);
         fail(2, new PaxosException.NotExecuted("void"));
@@ -92,7 +92,7 @@ class RecorderTest {
     }
 
     @Test
-    void nonsense_is_refused() {
+    void invalid_arguments_are_rejected() {
         long id = recorder.invoked(1, 1);
         recorder.answered(id, 1);
         assertThatIllegalStateException()
@@ -115,8 +115,8 @@ class RecorderTest {
     }
 
     @Test
-    @SuppressWarnings("NullAway") // it is what the test is about
-    void an_operation_without_an_outcome_is_refused_and_told_what_to_say() {
+    @SuppressWarnings("NullAway") // the test passes null on purpose
+    void an_operation_with_a_null_outcome_is_rejected_with_advice() {
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> new Operation<>(3, 1, "write 7", 5, 6, null))
                 .withMessage(

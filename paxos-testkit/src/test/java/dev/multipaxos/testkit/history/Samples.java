@@ -5,20 +5,20 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/** Objects to check. */
+/** Sample specifications for the checker tests. */
 final class Samples {
 
     static final KeyValue<String, Integer> MAP = new KeyValue<>();
 
-    /** Adds, and answers the sum; 0 reads. */
+    /** A counter. A command adds its number and returns the sum, so 0 is a read. */
     static final Specification<Integer, Integer, Integer> COUNTER =
             Specification.of(0, (sum, delta) -> new Step<>(sum + delta, sum + delta));
 
-    /** A register: 0 reads; other numbers are written, and only acknowledged. */
+    /** A register. Command 0 is a read. Any other number is written, and acknowledged without a result. */
     static final Specification<Integer, Integer, Integer> ACKNOWLEDGING =
             Specification.of(1, (value, number) -> number == 0 ? new Step<>(value, value) : new Step<>(number, 0));
 
-    /** A number is put in at the end; 0 takes out at the beginning, and answers 0 if nothing is there. */
+    /** A FIFO queue. A nonzero number is enqueued. Command 0 dequeues, and returns 0 if the queue is empty. */
     static final Specification<List<Integer>, Integer, Integer> QUEUE = Specification.of(List.of(), Samples::queue);
 
     static final Optional<Integer> NONE = Optional.empty();

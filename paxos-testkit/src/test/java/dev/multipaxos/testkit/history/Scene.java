@@ -3,7 +3,7 @@ package dev.multipaxos.testkit.history;
 import java.util.ArrayList;
 import java.util.List;
 
-/** A history that is written down: operations get the ids 1, 2, 3 …. */
+/** Builds a history by hand. The operations get the ids 1, 2, 3 and so on. */
 final class Scene<C, R> {
 
     private final List<Operation<C, R>> operations = new ArrayList<>();

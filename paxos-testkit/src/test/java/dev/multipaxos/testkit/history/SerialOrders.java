@@ -10,13 +10,16 @@ import java.util.Objects;
 import java.util.function.BiPredicate;
 
 /**
- * The definition of serializability: every order of every choice of transactions. It shares no code with the checker.
+ * A brute-force check of the definition of serializability, which tries every order of every subset of the
+ * transactions. It shares no code with the checker.
  */
 final class SerialOrders {
 
     private SerialOrders() {}
 
-    /** Whether an order explains the reads in which the writes to each register have rising timestamps. */
+    /**
+     * {@return whether the reads are explained by an order in which the writes to each register have rising timestamps}
+     */
     static boolean anyExplains(List<Transaction<String, Integer>> history, Order order) {
         return search(
                 history,
@@ -25,7 +28,7 @@ final class SerialOrders {
                 (a, b) -> !precedes(b, a, order) && (stamp(a) < stamp(b) || !share(a, b, SerialOrders::writeRegister)));
     }
 
-    /** Whether the order of the timestamps does. */
+    /** {@return whether the order of the timestamps explains the reads} */
     static boolean timestampsExplain(List<Transaction<String, Integer>> history, Order order) {
         return search(history, List.of(), Map.of(), (a, b) -> {
             if (stamp(a) != stamp(b)) {
@@ -66,7 +69,11 @@ final class SerialOrders {
         return false;
     }
 
-    /** A register is a list of one value at most. {@return false if it is a read of something else} */
+    /**
+     * Applies a step to a state, in which a register is a list of at most one value.
+     *
+     * @return false if the step is a read that does not match the state
+     */
     static boolean run(Step<String, Integer> step, Map<String, List<Integer>> state) {
         List<Integer> has = state.getOrDefault(step.key(), List.of());
         if (step instanceof Step.Append<String, Integer> append) {

@@ -20,11 +20,11 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import org.junit.jupiter.api.Test;
 
-/** Each anomaly beside a history that differs little and is right; and what the checker refuses. */
+/** Tests each anomaly next to a similar history that is serializable, and the inputs that the checker rejects. */
 class TransactionCheckerTest {
 
     @Test
-    void two_that_each_miss_the_write_of_the_other_are_told_arrow_by_arrow() {
+    void two_transactions_that_miss_each_others_write_are_reported_edge_by_edge() {
         List<Transaction<String, Integer>> history = List.of(
                 new Transaction<>(
                         1,
@@ -63,7 +63,7 @@ class TransactionCheckerTest {
     }
 
     @Test
-    void a_read_of_what_was_aborted_is_g1a() {
+    void a_read_of_an_aborted_write_is_g1a() {
         Run run = new Run().then(ABORTED, append("x", 1), write("r", 1));
         run.ok(list("x", 1)).has(Kind.G1A, Kind.G1A);
         run.ok(read("r", 1)).has(Kind.G1A, Kind.G1A);
@@ -71,7 +71,7 @@ class TransactionCheckerTest {
     }
 
     @Test
-    void a_read_of_half_a_transaction_is_g1b() {
+    void a_read_of_an_intermediate_write_is_g1b() {
         Run run = new Run().ok(append("x", 1), append("x", 2), write("r", 1), write("r", 2));
         run.ok(list("x", 1)).has(Kind.G1B, Kind.WRONG_READ);
         run.ok(read("r", 1)).has(Kind.G1B, Kind.WRONG_READ);
@@ -79,7 +79,7 @@ class TransactionCheckerTest {
     }
 
     @Test
-    void two_that_read_each_other_are_g1c() {
+    void two_transactions_that_read_each_others_write_are_g1c() {
         new Run()
                 .ok(append("x", 1), list("y", 2))
                 .ok(append("y", 2), list("x", 1))
@@ -95,7 +95,7 @@ class TransactionCheckerTest {
     }
 
     @Test
-    void an_element_that_no_read_shows_comes_after_all_that_were_read() {
+    void an_element_that_no_read_shows_is_ordered_after_all_elements_that_were_read() {
         Run run = new Run().ok(append("x", 1), append("y", 1));
         run.ok(list("x", 1), list("y")).has(Kind.G_SINGLE, Kind.WRONG_READ);
         run.ok(append("y", 2), list("x", 1)).ok(list("y", 2)).has(Kind.G1C, Kind.WRONG_READ);
@@ -103,7 +103,7 @@ class TransactionCheckerTest {
     }
 
     @Test
-    void reads_of_one_list_begin_with_each_other_and_hold_what_was_appended_once() {
+    void reads_of_a_list_must_be_prefixes_of_each_other_without_unwritten_or_duplicate_elements() {
         Run run = new Run().ok(append("x", 1)).ok(append("x", 2)).ok(list("x", 1, 2));
         run.ok(list("x", 2, 1)).has(Kind.INCOMPATIBLE_ORDER, Kind.WRONG_READ);
         run.ok(list("x", 1, 2, 3)).has(Kind.NEVER_WRITTEN, Kind.NEVER_WRITTEN);
@@ -120,7 +120,7 @@ class TransactionCheckerTest {
     }
 
     @Test
-    void a_stale_read_needs_real_time_or_the_order_of_its_client() {
+    void a_stale_read_is_an_anomaly_only_under_real_time_or_client_order() {
         Transaction<String, Integer> writer = at(1, 0, 5, 20, append("x", 1));
         for (Order order : Order.values()) {
             for (Optional<Anomaly> found : both(List.of(writer, at(2, 6, 7, 10, list("x"))), order)) {
@@ -146,7 +146,7 @@ class TransactionCheckerTest {
     }
 
     @Test
-    void an_unknown_outcome_counts_with_all_its_steps_if_it_was_read_and_else_with_none() {
+    void a_transaction_of_unknown_outcome_counts_as_committed_only_if_one_of_its_writes_was_read() {
         Run run = new Run().then(UNKNOWN, append("x", 1), append("y", 1));
         run.ok(list("x"), list("y")).ok(list("x"), list("y")).isRight();
         run.ok(list("x", 1), list("y", 1)).isRight();
@@ -186,7 +186,7 @@ class TransactionCheckerTest {
     }
 
     @Test
-    void a_timestamp_is_asked_for_where_it_is_needed() {
+    void a_missing_timestamp_is_rejected_only_where_it_is_needed() {
         Transaction<String, Integer> stamped = at(1, 0, 1, 7, write("r", 1));
         List<Transaction<String, Integer>> reading = List.of(stamped, unstamped(COMMITTED, read("r", 1)));
         assertThat(byDependencies(reading, Order.REAL_TIME)).isEmpty();
@@ -205,7 +205,7 @@ class TransactionCheckerTest {
     }
 
     @Test
-    void a_key_of_both_sorts_and_an_end_before_the_begin_are_refused() {
+    void a_key_used_as_both_list_and_register_and_an_end_before_the_begin_are_rejected() {
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> new Run().ok(append("x", 1)).ok(read("x", 1)).isRight())
                 .withMessageContainingAll("x is used as a list and as a register", "T1 = ");
@@ -215,12 +215,12 @@ class TransactionCheckerTest {
     }
 
     @Test
-    void an_empty_history_and_an_empty_transaction_are_right() {
+    void an_empty_history_and_an_empty_transaction_are_serializable() {
         new Run().isRight();
         assertThat(both(List.of(unstamped(COMMITTED)), Order.REAL_TIME)).allMatch(Optional::isEmpty);
     }
 
-    /** Transactions one after the other, with rising timestamps. */
+    /** Builds a history of consecutive transactions with rising timestamps. */
     private record Run(List<Transaction<String, Integer>> history) {
         Run() {
             this(List.of());

@@ -14,7 +14,10 @@ import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
-/** Anomalies that were planted. Columns: client, invoked, returned, command, answer; id, slot, index, time. */
+/**
+ * Tests planted anomalies. The arguments of an operation are: client, invocation time, return time, command, response.
+ * The arguments of a log entry are: id, slot, index, time.
+ */
 class WitnessCheckerTest {
 
     private final LogWitness log = new LogWitness();
@@ -30,7 +33,7 @@ class WitnessCheckerTest {
     }
 
     @Test
-    void a_log_that_explains_everything_is_accepted() {
+    void a_log_that_explains_all_responses_is_accepted() {
         map.answered(1, 1, 6, put("x", 1), NONE)
                 .answered(2, 2, 5, put("x", 2), some(1))
                 .answered(1, 7, 8, get("x"), some(2))
@@ -57,7 +60,7 @@ class WitnessCheckerTest {
     }
 
     @Test
-    void a_read_that_looked_at_the_right_place_and_saw_something_else_is_found() {
+    void a_read_whose_result_differs_from_the_state_at_its_position_is_found() {
         map.answered(1, 1, 2, put("x", 1), NONE).answered(2, 3, 4, get("x"), NONE);
         log.executed(1, 1, 0);
         log.readAfter(2, 1);
@@ -67,7 +70,7 @@ class WitnessCheckerTest {
     }
 
     @Test
-    void a_read_that_changes_something_is_found() {
+    void a_read_that_changes_the_state_is_found() {
         counter.answered(1, 1, 2, 1, 1);
         log.readAfter(1, 0);
         assertThat(ofCounter())
@@ -93,7 +96,7 @@ class WitnessCheckerTest {
     }
 
     @Test
-    void a_command_that_was_only_acknowledged_has_a_place_in_the_log_too() {
+    void a_command_acknowledged_without_a_result_must_also_be_in_the_log() {
         counter.executed(1, 1, 2, 1).answered(2, 3, 4, 0, 1);
         log.readAfter(2, 1);
         assertThat(ofCounter())
@@ -103,7 +106,7 @@ class WitnessCheckerTest {
     }
 
     @Test
-    void a_command_that_was_applied_twice_is_found_even_if_nobody_saw_its_effect() {
+    void a_command_that_was_applied_twice_is_found_even_if_no_client_saw_its_effect() {
         counter.answered(1, 1, 2, 1, 1);
         log.executed(1, 1, 0);
         log.executed(1, 3, 0);
@@ -125,14 +128,14 @@ class WitnessCheckerTest {
     }
 
     @Test
-    void a_read_of_unknown_outcome_needs_no_place() {
+    void a_read_of_unknown_outcome_needs_no_position_in_the_log() {
         counter.unknown(1, 1, 2, 0).unknown(1, 3, 4, 0);
         log.readAfter(1, 0);
         assertThat(ofCounter()).isEmpty();
     }
 
     @Test
-    void the_phantom_of_a_failed_call_is_found_before_anybody_reads_it() {
+    void a_failed_call_that_was_executed_is_found_before_any_read_sees_it() {
         counter.notExecuted(1, 1, 2, 1);
         log.executed(1, 1, 0);
         assertThat(ofCounter())
@@ -152,7 +155,7 @@ class WitnessCheckerTest {
     }
 
     @Test
-    void a_command_of_unknown_outcome_keeps_behind_those_that_returned_before_it() {
+    void a_command_of_unknown_outcome_must_follow_those_that_returned_before_its_invocation() {
         counter.answered(1, 1, 2, 1, 2).unknown(2, 3, 4, 1);
         log.executed(2, 1, 0);
         log.executed(1, 2, 0);
@@ -176,13 +179,13 @@ class WitnessCheckerTest {
     }
 
     @Test
-    void a_command_that_nobody_asked_for_is_found() {
+    void a_command_that_no_client_invoked_is_found() {
         log.executed(7, 1, 0);
         assertThat(ofCounter()).containsExactly("validity: nobody asked for #7, which was executed in slot 1 index 0");
     }
 
     @Test
-    void a_command_that_was_executed_before_it_was_asked_for_or_after_it_was_answered_is_found() {
+    void a_command_executed_before_its_invocation_or_after_its_response_is_found() {
         counter.answered(1, 5, 6, 1, 1).answered(2, 5, 6, 1, 2);
         log.executed(1, 1, 0, 4);
         log.executed(2, 1, 1, 7);
@@ -201,7 +204,7 @@ class WitnessCheckerTest {
     }
 
     @Test
-    void a_test_fails_with_all_violations() {
+    void check_throws_an_error_that_lists_all_violations() {
         counter.answered(1, 1, 2, 1, 1).answered(2, 3, 4, 1, 1);
         assertThatThrownBy(() -> new WitnessChecker<>(COUNTER).check(counter.history(), log))
                 .isInstanceOf(AssertionError.class)

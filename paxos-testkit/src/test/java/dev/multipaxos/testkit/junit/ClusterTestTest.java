@@ -22,10 +22,10 @@ import org.junit.platform.testkit.engine.EngineExecutionResults;
 import org.junit.platform.testkit.engine.EngineTestKit;
 import org.junit.platform.testkit.engine.Event;
 
-/** What JUnit makes of a {@link ClusterTest}. */
+/** Tests how JUnit runs a {@link ClusterTest}. */
 class ClusterTestTest {
 
-    /** The tests that are run by those below. */
+    /** Sample tests, which the tests below run. */
     static class Written {
         @ClusterTest(seeds = 4, first = 100, events = 500)
         void right(ClusterSimulation cluster) {
@@ -55,7 +55,7 @@ class ClusterTestTest {
         }
     }
 
-    /** One that has something to do before each seed. */
+    /** A sample test with a setup method that runs before each seed. */
     static class Prepared {
         private long seed;
 
@@ -98,7 +98,7 @@ class ClusterTestTest {
     }
 
     @Test
-    void each_seed_is_a_test_that_is_named_for_it() {
+    void each_seed_runs_as_a_test_named_after_the_seed() {
         EngineExecutionResults results = run(Written.class, "right", Map.of());
 
         assertThat(seeds(results)).containsExactly("seed 100", "seed 101", "seed 102", "seed 103");
@@ -106,7 +106,7 @@ class ClusterTestTest {
     }
 
     @Test
-    void a_failure_is_one_line_with_the_seed_and_its_replay_and_the_replay_fails_alike() {
+    void a_failure_is_one_line_with_its_seed_and_a_replay_command_that_reproduces_it() {
         EngineExecutionResults results = run(Written.class, "superstitious", Map.of());
 
         Throwable first = failures(results).get(0);
@@ -127,7 +127,7 @@ class ClusterTestTest {
     }
 
     @Test
-    void after_so_many_failures_no_seed_is_run() {
+    void no_more_seeds_run_after_the_maximum_number_of_failures() {
         EngineExecutionResults results = run(Written.class, "superstitious", Map.of());
 
         assertThat(failures(results)).hasSize(2);
@@ -139,7 +139,7 @@ class ClusterTestTest {
     }
 
     @Test
-    void properties_say_which_seeds_and_how_long() {
+    void properties_select_the_seeds_and_the_number_of_events() {
         assertThat(seeds(run(Written.class, "right", Map.of(ClusterTestPlan.SEEDS, "2", ClusterTestPlan.FIRST, "9"))))
                 .containsExactly("seed 9", "seed 10");
         assertThat(failures(run(Written.class, "superstitious", Map.of(ClusterTestPlan.EVENTS, "3000"))))
@@ -149,7 +149,7 @@ class ClusterTestTest {
     }
 
     @Test
-    void fresh_seeds_are_others_each_time() {
+    void fresh_seeds_differ_between_runs() {
         Map<String, String> fresh = Map.of(ClusterTestPlan.FIRST, ClusterTestPlan.FRESH);
 
         List<String> once = seeds(run(Written.class, "right", fresh));
@@ -162,7 +162,7 @@ class ClusterTestTest {
     }
 
     @Test
-    void the_cluster_is_there_before_each_test() {
+    void the_cluster_is_available_in_before_each_methods() {
         assertThat(failures(run(Prepared.class, "right", Map.of()))).isEmpty();
     }
 
@@ -174,7 +174,7 @@ class ClusterTestTest {
     }
 
     @Test
-    void all_that_is_wrong_with_the_numbers_is_said_at_once() {
+    void all_invalid_numbers_are_reported_together() {
         assertThat(failures(run(Written.class, "wrong", Map.of(ClusterTestPlan.SEED, "many"))))
                 .singleElement()
                 .satisfies(failure -> assertThat(failure)
@@ -184,7 +184,7 @@ class ClusterTestTest {
     }
 
     @Test
-    void a_replay_tells_what_was_drawn_and_the_last_events() {
+    void a_replay_prints_the_random_configuration_and_the_last_events() {
         ByteArrayOutputStream said = new ByteArrayOutputStream();
         PrintStream out = new PrintStream(said, true, StandardCharsets.UTF_8);
 
@@ -201,9 +201,11 @@ class ClusterTestTest {
     }
 
     @Test
-    void only_what_was_allowed_goes_wrong() {
+    void only_the_configured_faults_and_cluster_sizes_are_used() {
         Result calm = new ClusterSimulation(1, 2_000, null).nodes(3, 3).faults().run(new Sums(false));
-        assertThat(calm.crashes()).as("but for those before the end").isLessThanOrEqualTo(1);
+        assertThat(calm.crashes())
+                .as("crashes, of which only the final one is expected")
+                .isLessThanOrEqualTo(1);
 
         ByteArrayOutputStream said = new ByteArrayOutputStream();
         for (long seed = 1; seed <= 20; seed++) {

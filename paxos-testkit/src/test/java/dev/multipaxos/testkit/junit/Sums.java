@@ -10,10 +10,10 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.util.SplittableRandom;
 
-/** A sum, to which clients add. */
+/** A workload in which clients add numbers to a sum. The superstitious variant throws on one number. */
 record Sums(boolean isSuperstitious) implements Workload<Long, Long> {
 
-    /** What the superstitious one does not add. */
+    /** The number on which the superstitious variant throws. */
     private static final long UNLUCKY = 13;
 
     private final class Sum implements StateMachine<Long, Long> {

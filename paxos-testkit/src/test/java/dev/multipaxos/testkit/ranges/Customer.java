@@ -22,7 +22,7 @@ import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/** A simulated process with the client that users run. It does one random operation after the other. */
+/** A simulated process that runs random operations, one at a time, with the production client. */
 final class Customer {
 
     final Mortal process;
@@ -47,7 +47,7 @@ final class Customer {
         this.cache = random.nextInt(3) == 0 ? new Cache(client, scene.age, 1 << 20) : null;
     }
 
-    /** Does operations while it is told to. A failure of one is none of the next. */
+    /** Runs operations while the condition is true. A failed operation does not prevent the next one. */
     CompletableFuture<Void> run(BooleanSupplier goesOn) {
         return !goesOn.getAsBoolean()
                 ? Futures.done()
@@ -89,7 +89,7 @@ final class Customer {
         return open;
     }
 
-    /** Ends the open operation, if there is one. */
+    /** Ends the pending operation, if there is one. */
     void end(Transaction.Status status) {
         if (open != null) {
             open.committing = process.committing;
@@ -100,7 +100,7 @@ final class Customer {
 
     // ---- transactions
 
-    /** Each attempt draws the same steps from the plan, and writes other values. */
+    /** Runs a transaction. Each attempt derives the same steps from the seed {@code plan}, but writes new values. */
     private CompletableFuture<Void> transact(Work work, long plan, boolean writes) {
         Operation operation = begin(Operation.Kind.TRANSACTION);
         SplittableRandom steps = new SplittableRandom(plan);
@@ -185,7 +185,7 @@ final class Customer {
                 });
     }
 
-    /** A scan counts as a read of each key in its span, so one that appears there is noticed. */
+    /** A scan counts as a read of each key in its span, so that phantom keys are detected. */
     private CompletableFuture<Void> scan(Operation operation, Source source, int from, int to) {
         Map<Integer, ByteString> found = new HashMap<>();
         return scan(operation, source, new Span(Values.key(from), Values.key(to)), found)

@@ -16,7 +16,8 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Notes what clients are told and what ranges execute, and holds it to the promises of {@code docs/guide/ranges.md}.
+ * Records the results that clients receive and the commands that ranges execute, and checks them against the guarantees
+ * of {@code docs/guide/ranges.md}.
  */
 public final class Judge {
 
@@ -33,17 +34,17 @@ public final class Judge {
         this.isBounded = isBounded;
     }
 
-    /** Notes a violation, since whoever is running just now would take an exception for a failed call. */
+    /** Records a violation instead of throwing, because the running code would treat an exception as a failed call. */
     void fail(String what, @Nullable Throwable cause) {
         violation = violation == null ? new AssertionError(what, cause) : violation;
     }
 
-    /** A member of a range has executed a command. Those of transactions are all different. */
+    /** Records that a member of a range executed a command. The commands of transactions are all distinct. */
     public void executed(Request command, Answer answer) {
         if (command.hasCommit() || command.hasPrepare() || command.hasDecide()) {
             Answer first = executed.putIfAbsent(command, answer);
             if (first != null && !first.equals(answer)) {
-                fail("members differ: " + command + " is answered with " + first + " and " + answer, null);
+                fail("replicas diverge: " + command + " returned " + first + " and " + answer, null);
             }
         }
     }
@@ -65,19 +66,19 @@ public final class Judge {
         }
     }
 
-    /** {@return how many transactions that write were committed} */
+    /** {@return the number of committed transactions that wrote} */
     public long commits() {
         return operations.stream()
                 .filter(one -> one.writes() && one.isCommitted())
                 .count();
     }
 
-    /** {@return a number that differs between runs that differ} */
+    /** {@return a hash of the history, for comparing runs} */
     public long fingerprint() {
         return operations.toString().hashCode();
     }
 
-    /** Checks everything. No command may be under way any more. */
+    /** Checks the entire history. No command may still be in flight. */
     void check(long ageNanos) {
         throwIfViolated();
         operations.forEach(this::settle);
@@ -108,7 +109,7 @@ public final class Judge {
         }
     }
 
-    /** What a client was told is what the coordinator has executed; what it was not told is looked up there. */
+    /** Checks a reported outcome against the coordinator's result, or takes an unknown outcome from that result. */
     private void settle(Operation operation) {
         Answer answer = operation.committing == null ? null : executed.get(operation.committing);
         boolean isCommitted = answer != null && answer.getStatus() == Status.OK;
@@ -116,7 +117,7 @@ public final class Judge {
             operation.status = isCommitted ? Transaction.Status.COMMITTED : Transaction.Status.ABORTED;
             operation.timestamp = answer != null && isCommitted ? answer.getTimestamp() : 0;
         } else if (operation.writes() && operation.isCommitted() != isCommitted) {
-            fail("a client is told the wrong outcome: " + operation.status + " for " + operation, null);
+            fail("a client received the wrong outcome: " + operation.status + " for " + operation, null);
         }
     }
 
@@ -145,7 +146,7 @@ public final class Judge {
             case GET -> false;
         };
         if (isTooOld) {
-            fail("real time: older than what was told before it began: " + one, null);
+            fail("real time: older than a result that a client received before it began: " + one, null);
         }
     }
 }

@@ -14,8 +14,8 @@ import java.util.SplittableRandom;
 import java.util.function.Supplier;
 
 /**
- * A group as an object that never fails: one member that executes each command at once, and one that lags. Either is
- * restored from a snapshot now and then, and both must answer alike.
+ * A model of a group that never fails, with a leader that executes each command immediately and a follower that lags.
+ * The leader is occasionally restored from a snapshot. Both must return the same results.
  */
 final class ModelGroup {
 
@@ -63,7 +63,7 @@ final class ModelGroup {
         for (int upTo = Math.max(followed, log.size() - random.nextInt(6)); followed < upTo; followed++) {
             Entry entry = log.get(followed);
             if (!follower.apply(entry, entry.command()).equals(entry.answer())) {
-                judge.fail("members differ: in slot " + entry.slot() + ", " + entry.command(), null);
+                judge.fail("replicas diverge: in slot " + entry.slot() + ", " + entry.command(), null);
             }
         }
         return follower.query(query);

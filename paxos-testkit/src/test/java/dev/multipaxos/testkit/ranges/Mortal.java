@@ -7,13 +7,13 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** A process that calls groups until it dies. What it has sent by then may still arrive. */
+/** A process that calls groups until it is killed. Requests that it has already sent may still arrive. */
 public final class Mortal implements Groups {
 
     private final World world;
     private int callsLeft = Integer.MAX_VALUE;
 
-    /** The command of this process that would commit a transaction, if it has sent one since this was cleared. */
+    /** The last command of this process that would commit a transaction, or null if it sent none since the reset. */
     @Nullable
     Request committing;
 
@@ -21,7 +21,7 @@ public final class Mortal implements Groups {
         this.world = world;
     }
 
-    /** It dies when it has sent so many more messages. */
+    /** Kills the process after it has sent the given number of further requests. */
     public void dieAfter(int calls) {
         callsLeft = Math.min(callsLeft, calls);
     }
@@ -30,7 +30,7 @@ public final class Mortal implements Groups {
         return callsLeft == 0;
     }
 
-    /** Begins a call if the process lives, and tells its end if the process lives then. */
+    /** Starts a call if the process is alive, and delivers the result only if the process is still alive. */
     public <T> CompletableFuture<T> call(Supplier<CompletableFuture<T>> call) {
         CompletableFuture<T> heard = new CompletableFuture<>();
         if (!isDead()) {

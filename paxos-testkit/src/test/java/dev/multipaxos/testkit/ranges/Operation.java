@@ -10,7 +10,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/** One attempt of a transaction, or one read or view, as its client has seen it. */
+/** One attempt of a transaction, or one read or view, as its client observed it. */
 final class Operation {
 
     enum Kind {
@@ -21,7 +21,7 @@ final class Operation {
         CACHED_GET
     }
 
-    /** What has no end comes before nothing. */
+    /** The end time of an operation that has not ended, so that it precedes no other operation. */
     private static final long NEVER = Long.MAX_VALUE;
 
     final Kind kind;
@@ -29,7 +29,7 @@ final class Operation {
     final long begin;
     final long beginNanos;
 
-    /** The highest timestamp of a write that anybody was told of before this began. */
+    /** The highest write timestamp that any client had received before this operation began. */
     final long toldBefore;
 
     final List<Step<Integer, Integer>> steps = new ArrayList<>();
@@ -41,7 +41,7 @@ final class Operation {
     long timestamp;
     long newest;
 
-    /** The command that would commit it, if one was sent. */
+    /** The command that would commit this operation, if one was sent. */
     @Nullable
     Request committing;
 
@@ -61,7 +61,9 @@ final class Operation {
         return status == Transaction.Status.COMMITTED;
     }
 
-    /** What may be stale keeps no order with the other operations of its client. */
+    /**
+     * Converts this operation for the checker. A possibly stale read is not ordered with its client's other operations.
+     */
     Transaction<Integer, Integer> toTransaction() {
         int as = kind == Kind.STALE_VIEW || kind == Kind.CACHED_GET ? (int) -begin : client;
         OptionalLong stamp =

@@ -32,22 +32,22 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /**
- * One history of the machines alone: the classes of ranges, clients and upkeep that users run, without consensus
- * beneath them. Messages come late, in any order or never; clients and hosts die at any of them; clocks are wrong.
+ * Simulates one history of the production range state machines, clients and maintenance, without consensus. Messages
+ * are delayed, reordered or lost, clients and hosts are killed at any message, and clocks are skewed.
  */
 final class RangeModel implements World {
 
-    /** A message mostly takes up to one of these. With the last, versions grow old within a history. */
+    /** The choices for the usual maximum message delay. With the last one, versions expire within a history. */
     private static final long[] DELAYS_NANOS = {2_000_000, 10_000_000, 30_000_000, 200_000_000, 3_000_000_000L};
 
-    /** Clocks without a bound differ by up to one of these. */
+    /** The choices for the maximum skew of clocks that have no error bound. */
     private static final long[] SKEWS_MICROS = {1, 50_000, 3_000_000, 3_600_000_000L};
 
     private static final Policy BY_HAND =
             new Policy(Long.MAX_VALUE, Long.MAX_VALUE, Duration.ofDays(1), Duration.ofDays(1));
     private static final int HOSTS = 2;
 
-    /** In each history the requests of one of these kinds are mostly slow, so that others overtake them. */
+    /** Each history delays many requests of one of these kinds, so that other requests overtake them. */
     private static final List<KindCase> SLOW = List.of(
             KindCase.KIND_NOT_SET,
             KindCase.PREPARE,
@@ -95,7 +95,11 @@ final class RangeModel implements World {
         judge = new Judge(this, boundMicros > 0);
     }
 
-    /** Runs a seed. {@return who has seen it} */
+    /**
+     * Runs a seed.
+     *
+     * @return the checker that has recorded the history
+     */
     static Judge run(long seed) {
         RangeModel model = new RangeModel(seed);
         try {
@@ -129,13 +133,13 @@ final class RangeModel implements World {
             Mortal client = scene.addClient(() -> left[0]-- > 0);
             client.dieAfter(random.nextInt(1, 60));
         }
-        await("the clients end", deadline.multipliedBy(400), scene::haveClientsEnded);
+        await("all clients have finished", deadline.multipliedBy(400), scene::haveClientsEnded);
         isCalm = true;
-        await("no command is on its way", deadline.multipliedBy(400), () -> underWay == 0 && scene.haveClientsEnded());
+        await("no command is in flight", deadline.multipliedBy(400), () -> underWay == 0 && scene.haveClientsEnded());
         scene.checkEnd(Duration.ofNanos(40 * tickNanos).plusSeconds(10).plus(deadline.multipliedBy(20)));
     }
 
-    /** Makes up to three ranges, at once, by the steps of a transfer. */
+    /** Creates up to three ranges by applying the steps of a transfer directly. */
     private void found() {
         create(GroupNames.DIRECTORY);
         create(GroupNames.FIRST);
@@ -173,7 +177,7 @@ final class RangeModel implements World {
 
     // ---- hosts
 
-    /** In some lives a host takes itself for the leader of all ranges, so that two drive one transfer. */
+    /** Starts a host. Sometimes it acts as the leader of all ranges, so that two hosts drive the same transfer. */
     private void startHost(int host) {
         Mortal process = new Mortal(this);
         process.dieAfter(isCalm || random.nextBoolean() ? Integer.MAX_VALUE : random.nextInt(1, 40));
@@ -212,7 +216,7 @@ final class RangeModel implements World {
             startHost(host);
         } else {
             upkeep.tick();
-            long nanos = nowNanos < 30 * delayNanos ? 8 * delayNanos : tickNanos; // Most happens in the beginning.
+            long nanos = nowNanos < 30 * delayNanos ? 8 * delayNanos : tickNanos; // Most events occur early.
             later(random.nextLong(nanos / 2, nanos), () -> tick(host, process, upkeep));
         }
     }
@@ -239,7 +243,7 @@ final class RangeModel implements World {
         return found;
     }
 
-    /** A call that is lost fails. If it is a command whose outcome is unknown, it may still be executed, much later. */
+    /** Simulates a request. A lost request fails, but a command with an unknown outcome may be executed much later. */
     private <T> CompletableFuture<T> exchange(boolean isCommand, boolean isSlow, Supplier<T> served) {
         CompletableFuture<T> call = new CompletableFuture<>();
         boolean isLost = !isCalm && random.nextDouble() < loss;
@@ -285,7 +289,7 @@ final class RangeModel implements World {
         long untilNanos = nowNanos + within.toNanos();
         while (!isTrue.getAsBoolean()) {
             if (nowNanos > untilNanos) {
-                throw new AssertionError("not within " + within + ": " + what);
+                throw new AssertionError("timed out after " + within + " waiting until " + what);
             }
             Due next = events.remove();
             nowNanos = next.nanos();

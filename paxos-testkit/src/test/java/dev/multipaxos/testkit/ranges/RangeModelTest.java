@@ -6,14 +6,17 @@ import java.time.Duration;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
-/** Histories of the machines alone. {@code -Dranges.seeds} says how many, and {@code -Dranges.first} the first. */
+/**
+ * Runs histories of the range state machines without consensus. {@code -Dranges.seeds} sets the number of seeds, and
+ * {@code -Dranges.first} the first seed.
+ */
 class RangeModelTest {
 
     private static final long FIRST = Long.getLong("ranges.first", 1);
     private static final long SEEDS = Long.getLong("ranges.seeds", 5_000);
 
     @Test
-    void every_history_keeps_the_promises() {
+    void every_history_satisfies_the_guarantees() {
         long begunNanos = System.nanoTime();
         LongStream seeds = LongStream.range(FIRST, FIRST + SEEDS);
         long commits = (Boolean.getBoolean("ranges.parallel") ? seeds.parallel() : seeds)

@@ -21,33 +21,33 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 
-/** The clients of one simulated history, an operator who splits and merges, and what must be true in the end. */
+/** The clients of one simulated history, an operator that splits and merges ranges, and the final checks. */
 public final class Scene {
 
     final World world;
     final Judge judge;
     final long boundMicros;
 
-    /** Clients pause for up to so long between operations. */
+    /** The maximum pause of a client between two operations. */
     final long paceNanos;
 
     final Duration deadline;
 
-    /** Stale views and caches may be so old. */
+    /** The maximum age of stale views and cached values. */
     final Duration age;
 
-    /** Long values make a transfer take several pieces. */
+    /** The padding of values. Large values make a transfer need several pieces. */
     final int paddingBytes;
 
     private final List<Customer> customers = new ArrayList<>();
     private final List<CompletableFuture<Void>> runs = new ArrayList<>();
-    private final List<CompletableFuture<Answer>> wishes = new ArrayList<>(); // for other borders
+    private final List<CompletableFuture<Answer>> wishes = new ArrayList<>(); // split and merge requests
     private int elements;
 
     /**
-     * Sets a scene without clients.
+     * Creates a scenario without clients.
      *
-     * @param boundMicros of all clocks; 0 if they have none
+     * @param boundMicros the error bound of all clocks, or 0 if they have none
      */
     public Scene(World world, Judge judge, long boundMicros, long paceNanos, Duration deadline) {
         this.world = world;
@@ -64,10 +64,10 @@ public final class Scene {
     }
 
     /**
-     * Starts a client. Some come late, and have heard no clock of a range by then.
+     * Starts a client. Some clients start late, without having received a timestamp from any range.
      *
-     * @param goesOn is asked before each operation
-     * @return its process
+     * @param goesOn checked before each operation; the client stops when it is false
+     * @return the process of the client
      */
     public Mortal addClient(BooleanSupplier goesOn) {
         Customer customer = new Customer(this, customers.size() + 1);
@@ -77,7 +77,7 @@ public final class Scene {
         return customer.process;
     }
 
-    /** {@return what asks the directory to split at a key of the history, or to merge there} */
+    /** {@return a request to the directory to split or merge at one of the test keys} */
     public static Request border(int key, boolean splits) {
         Border border = Border.newBuilder().setKey(Values.key(key)).build();
         return (splits
@@ -86,7 +86,7 @@ public final class Scene {
                 .build();
     }
 
-    /** Asks for a split at a random key, or for a merge if a range begins there, and does not wait. */
+    /** Requests a split at a random key, or a merge if a range begins there, without waiting for the result. */
     public void changeBorder() {
         int key = world.random().nextInt(1, Values.KEYS);
         wishes.add(world.propose(GroupNames.DIRECTORY, border(key, true))
@@ -105,30 +105,35 @@ public final class Scene {
         return wishes.stream().allMatch(CompletableFuture::isDone);
     }
 
-    /** Waits until the hosts alone have finished all that was left, reads everything, and judges the history. */
+    /**
+     * Waits until the hosts have finished all remaining work without clients, reads all keys, and checks the history.
+     */
     public void checkEnd(Duration within) {
         customers.forEach(customer -> customer.end(Transaction.Status.UNKNOWN));
         Caller caller = new Caller(new Mortal(world), null, deadline);
         long untilNanos = world.nanoTime() + within.toNanos();
         for (String open = open(caller); !open.isEmpty(); open = open(caller)) {
             if (world.nanoTime() > untilNanos) {
-                throw new AssertionError("not at rest after " + within + ": " + open);
+                throw new AssertionError("not quiescent after " + within + ": " + open);
             }
             await(caller.groups().sleep(within.toNanos() / 20));
         }
         if (!await(new Customer(this, customers.size() + 1).readAll())) {
-            judge.fail("the last transaction, which is alone, does not commit", null);
+            judge.fail("the final transaction did not commit, although it had no competitor", null);
         }
         judge.check(age.toNanos());
     }
 
-    /** {@return what is not at rest yet; empty if each key has one owner, and nothing is held, noted or on its way} */
+    /**
+     * {@return a description of unfinished work; empty if each key has one owner and no transaction or transfer
+     * remains}
+     */
     private String open(Caller caller) {
         Request.Builder transfers = Request.newBuilder().setTransfers(Nothing.getDefaultInstance());
         if (await(caller.read(GroupNames.DIRECTORY, Groups.Reach.LINEARIZABLE, transfers))
                         .getTransfersCount()
                 > 0) {
-            return "a transfer is under way";
+            return "a transfer is in progress";
         }
         Set<Integer> routed = new TreeSet<>();
         for (Borders.Described range : await(new Borders(caller).describe())) {
@@ -138,7 +143,8 @@ public final class Scene {
                     || !summary.getKeys().equals(range.route().getKeys())
                     || summary.getTransferring()
                     || summary.getHoldersCount() + summary.getDecisionsCount() > 0) {
-                return "range " + range.route().getRange() + " holds, notes or lacks something";
+                return "range " + range.route().getRange()
+                        + " has the wrong keys, a transfer or an unresolved transaction";
             }
         }
         return routed.equals(world.ranges())

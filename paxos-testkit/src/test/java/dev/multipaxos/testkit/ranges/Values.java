@@ -8,9 +8,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.IntStream;
 
-/**
- * The keys of a simulation: those with even numbers hold lists that grow, the others registers that are deleted, too.
- */
+/** The keys and values of a simulation. Even keys hold growing lists. Odd keys hold registers, which can be deleted. */
 final class Values {
 
     static final int KEYS = 6;
@@ -21,7 +19,7 @@ final class Values {
 
     private Values() {}
 
-    /** {@return a key; one number beyond the last has a name, too} */
+    /** {@return the key with a number; {@code KEYS} is also valid, as the end of a span} */
     static ByteString key(int number) {
         return NAMES.get(number);
     }

@@ -11,10 +11,13 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
-/** Where simulated clients and upkeep find their groups. Everything runs in one thread, and follows from a seed. */
+/**
+ * The environment in which simulated clients and maintenance tasks reach their groups. It is single-threaded and
+ * determined by a seed.
+ */
 public interface World {
 
-    /** The simulated wall clock begins here, in microseconds. */
+    /** The initial time of the simulated wall clock, in microseconds. */
     long EPOCH = 1_700_000_000_000_000L;
 
     SplittableRandom random();
@@ -27,13 +30,16 @@ public interface World {
 
     CompletableFuture<Answer> read(int group, Groups.Reach reach, Request query);
 
-    /** Lets time pass until something is true, and fails if that takes longer. */
+    /** Advances time until a condition is true, and fails after the timeout. */
     void await(String what, Duration within, BooleanSupplier isTrue);
 
     /** {@return the numbers of the ranges that have groups} */
     Set<Integer> ranges();
 
-    /** {@return a clock that is off by its whole bound, or each time by another part of it; a hybrid one for 0} */
+    /**
+     * {@return a clock whose error is the full bound or a random part of it at each reading; a hybrid clock for bound
+     * 0}
+     */
     default Supplier<Interval> clock(long boundMicros, long skewMicros) {
         int side = random().nextInt(-1, 2);
         return () -> {

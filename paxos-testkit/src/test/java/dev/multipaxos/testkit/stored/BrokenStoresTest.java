@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.function.Function;
 import org.junit.jupiter.api.Test;
 
-/** State machines that break one promise each to keep their store: the simulation finds it, and says which. */
+/** Checks that the simulation detects and names each way in which a durable state machine can break its contract. */
 class BrokenStoresTest {
 
     private static final int SEEDS = 50;
@@ -32,7 +32,7 @@ class BrokenStoresTest {
         throw new AssertionError("none of " + SEEDS + " seeds caught it");
     }
 
-    /** Its counts are right; but a client that sends a command again has it executed again. */
+    /** Drops the library's entries. Its counts are correct, but a retried command is executed twice. */
     private static class Forgetful extends Tally {
         Forgetful(Place place) {
             super(place.directory(), 1, 1);
@@ -45,11 +45,11 @@ class BrokenStoresTest {
     }
 
     @Test
-    void entries_of_the_library_that_are_not_stored_are_missed() {
+    void a_store_that_drops_the_entries_of_the_library_is_caught() {
         assertThat(caught(Forgetful::new)).matches(WHO + "`open` returned \\d+, and .* missing.*");
     }
 
-    /** Each command is a transaction, and the slot's number another. */
+    /** Commits each command in a transaction of its own, separately from the slot number. */
     private static class Hasty extends Tally {
         Hasty(Place place) {
             super(place.directory(), 1, 1);
@@ -64,11 +64,11 @@ class BrokenStoresTest {
     }
 
     @Test
-    void half_a_slot_that_is_committed_is_executed_twice() {
+    void a_store_that_commits_part_of_a_slot_is_caught() {
         assertThat(caught(Hasty::new)).matches("store: a copy of node .* started again .* belong into one transaction");
     }
 
-    /** It takes what is executed for what is committed. */
+    /** Reports executed slots as durable before they are committed. */
     private static class Optimistic extends Tally {
         Optimistic(Place place) {
             super(place.directory(), 5, 5);
@@ -81,13 +81,13 @@ class BrokenStoresTest {
     }
 
     @Test
-    void a_slot_that_is_called_durable_before_it_is_committed_is_missed() {
+    void a_store_that_reports_an_uncommitted_slot_as_durable_is_caught() {
         assertThat(caught(Optimistic::new))
                 .matches(WHO
                         + "`open` returned (\\d+|LOST), but `durableSlot` had said that slot \\d+ cannot be lost .*");
     }
 
-    /** Numbers that the snapshot does not have stay. */
+    /** Merges an installed snapshot into its old counts instead of replacing them. */
     private static class Cumulative extends Tally {
         Cumulative(Place place) {
             super(place.directory(), 1, 1);
@@ -113,7 +113,7 @@ class BrokenStoresTest {
                 .matches("snapshot: .*; one that held an earlier slot, and was set to it by `install`, has another .*");
     }
 
-    /** What clients were answered before the snapshot stays beside what the snapshot says. */
+    /** Keeps the library's old entries in addition to those of an installed snapshot. */
     private static class Hoarding extends Tally {
         Hoarding(Place place) {
             super(place.directory(), 1, 1);
@@ -135,7 +135,7 @@ class BrokenStoresTest {
         assertThat(caught(Hoarding::new)).matches(WHO + "`open` returned \\d+, and .* that had been removed.*");
     }
 
-    /** The old state goes before the new one is there. */
+    /** Commits the deletion of the old state before it installs the new state. */
     private static class Careless extends Tally {
         Careless(Place place) {
             super(place.directory(), 1, 1);
@@ -155,7 +155,7 @@ class BrokenStoresTest {
         assertThat(caught(Careless::new)).matches(WHO + "`open` returned \\d+, and .* missing.*");
     }
 
-    /** Leaves it to the next transaction to store the snapshot. */
+    /** Does not commit an installed snapshot until the next transaction. */
     private static class Lazy extends Tally {
         Lazy(Place place) {
             super(place.directory(), 5, 5);

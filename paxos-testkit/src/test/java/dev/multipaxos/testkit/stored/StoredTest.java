@@ -15,12 +15,12 @@ import java.util.Set;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 
-/** Whole clusters whose state machines have stores of their own, which outlive their nodes. */
+/** Simulates clusters whose state machines have their own stores, which survive restarts of the nodes. */
 class StoredTest {
 
     private static final int SLOTS_IN_TRANSACTION = 3;
     private static final long EVENTS = 2_000;
-    private static final long SEEDS_MAX = 100; // until one has lost a store
+    private static final long SEEDS_MAX = 100; // the search stops at the first lost store
     private static final long EVENTS_UNTIL_LOSS = 5_000;
     private static final int SLOTS_FORCED_AT_ONCE = 20;
 
@@ -31,17 +31,17 @@ class StoredTest {
     }
 
     @ClusterTest(seeds = 5)
-    void stores_go_on_where_they_were_whatever_goes_wrong(ClusterSimulation cluster) {
+    void stores_resume_correctly_under_all_faults(ClusterSimulation cluster) {
         cluster.run(workload(cluster.seed() % 2 == 0));
     }
 
     @ClusterTest(seeds = 5)
-    void stores_go_on_where_they_were_when_power_fails_all_the_time(ClusterSimulation cluster) {
+    void stores_resume_correctly_under_frequent_power_losses(ClusterSimulation cluster) {
         cluster.faults(Fault.KILL, Fault.POWER_LOSS, Fault.POWER_LOSS_OF_ALL, Fault.POWER_LOSS_AT_START);
         cluster.run(workload(true));
     }
 
-    /** Knows who has had a store, and counts those who find none any more. */
+    /** Records which nodes have had a store, and counts those that later find it missing. */
     private static final class Losses {
         private final Set<Integer> owners = new HashSet<>();
         private int lost;
@@ -66,9 +66,9 @@ class StoredTest {
         }
     }
 
-    /** The simulation ends only when every member has everything again. */
+    /** The simulation ends only when every member has recovered the entire state. */
     @Test
-    void a_store_that_is_lost_with_a_part_of_the_log_comes_back_from_the_other_members() {
+    void a_store_that_is_lost_with_part_of_the_log_is_recovered_from_the_other_members() {
         SimulationConfig config = SimulationConfig.parse("nodes=3..5,faults=WIPED_DISK+SLOW_DISK,force=WIPED_DISK");
         int lost = 0;
         for (long seed = 1; lost == 0 && seed <= SEEDS_MAX; seed++) {
@@ -80,7 +80,7 @@ class StoredTest {
     }
 
     @Test
-    void a_seed_does_the_same_again() {
+    void the_same_seed_produces_the_same_trace() {
         assertThat(new Simulation(3, SimulationConfig.DEFAULT, workload(true))
                         .run(EVENTS)
                         .traceHash())

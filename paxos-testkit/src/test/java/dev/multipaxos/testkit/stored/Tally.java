@@ -24,17 +24,17 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Counts how often it was given each number, in a file that each transaction writes anew. It says only now and then
- * that a transaction is durable, as a database does that forces several at once.
+ * Counts the occurrences of each number, in a file that each transaction rewrites. It reports transactions as durable
+ * only periodically, like a database that fsyncs several transactions together.
  */
 class Tally implements DurableStateMachine<Integer, Long>, AutoCloseable {
 
     final Path file;
     final SortedMap<Integer, Long> counts = new TreeMap<>();
-    final Map<Bytes, Bytes> entries = new HashMap<>(); // the library's
+    final Map<Bytes, Bytes> entries = new HashMap<>(); // the library's entries
     private final int slotsInTransaction;
     private final int slotsForcedAtOnce;
-    private @Nullable FileChannel channel; // null until something is written
+    private @Nullable FileChannel channel; // null until the first write
     long slot;
     long durable;
 
@@ -47,7 +47,7 @@ class Tally implements DurableStateMachine<Integer, Long>, AutoCloseable {
     @Override
     public long open(Consumer<Entry> found) throws IOException {
         if (!Files.exists(file)) {
-            return LOST; // or new, which is the same to a node
+            return LOST; // a node treats a new store like a lost one
         }
         DataInputStream in = new DataInputStream(new ByteArrayInputStream(Files.readAllBytes(file)));
         slot = in.readLong();
@@ -57,7 +57,7 @@ class Tally implements DurableStateMachine<Integer, Long>, AutoCloseable {
             entries.put(key, Bytes.wrap(in.readNBytes(in.readInt())));
         }
         entries.forEach((key, value) -> found.accept(new Entry(key, value)));
-        durable = slot; // here a database forces what it has found
+        durable = slot; // a real database would fsync the recovered state here
         return slot;
     }
 
@@ -120,7 +120,7 @@ class Tally implements DurableStateMachine<Integer, Long>, AutoCloseable {
 
     @Override
     public Long query(Integer number) {
-        return counts.getOrDefault(-1 - number, 0L); // a question is a negative number
+        return counts.getOrDefault(-1 - number, 0L); // queries are negative numbers
     }
 
     @Override

@@ -9,7 +9,7 @@ import dev.multipaxos.testkit.sim.Workload;
 import java.util.SplittableRandom;
 import java.util.function.Function;
 
-/** Counts a few numbers in stores that outlive their nodes. */
+/** A workload that counts a few numbers in stores that survive restarts of their nodes. */
 record TallyWorkload(Function<Place, Tally> machines, boolean snapshotsAreCanonical)
         implements Workload<Integer, Long> {
 
@@ -17,7 +17,7 @@ record TallyWorkload(Function<Place, Tally> machines, boolean snapshotsAreCanoni
 
     @Override
     public StateMachine<Integer, Long> stateMachine() {
-        throw new UnsupportedOperationException("each needs a place");
+        throw new UnsupportedOperationException("this state machine needs a store location");
     }
 
     @Override
