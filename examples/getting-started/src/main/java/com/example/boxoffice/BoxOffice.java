@@ -10,12 +10,12 @@ import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/** Sells the seats of one evening. Nobody gets a seat that somebody else has, and no two tickets have the same number. */
+/** Sells the seats for one evening. Each seat has at most one holder, and each ticket has a unique number. */
 class BoxOffice implements StateMachine<Request, String> {
 
     record Ticket(int number, String guest) {}
 
-    private static final int FORMAT = 1; // of snapshots
+    private static final int FORMAT = 1; // the snapshot format
 
     private final SortedMap<String, Ticket> tickets = new TreeMap<>(); // by seat
     int lastNumber;
@@ -39,7 +39,7 @@ class BoxOffice implements StateMachine<Request, String> {
         return query(request);
     }
 
-    /** Says whose the seat is, and changes nothing. */
+    /** Returns the holder of the seat, without changing the state. */
     @Override
     public String query(Request request) {
         Ticket ticket = tickets.get(request.seat());

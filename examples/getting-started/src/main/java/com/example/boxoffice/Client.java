@@ -7,7 +7,7 @@ import dev.multipaxos.Member;
 import dev.multipaxos.transport.netty.PaxosClient;
 import java.util.Locale;
 
-/** Asks the cluster for one thing: {@code book SEAT GUEST}, {@code cancel SEAT GUEST} or {@code ask SEAT}. */
+/** Sends one request: {@code book SEAT GUEST}, {@code cancel SEAT GUEST} or {@code ask SEAT}. */
 public final class Client {
 
     public static void main(String[] args) {

@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.multipaxos.Codec;
 
-/** What somebody wants of the box office. */
+/** A request to the box office. */
 public record Request(Action action, String seat, String guest) {
 
     public enum Action {
@@ -13,14 +13,14 @@ public record Request(Action action, String seat, String guest) {
         ASK
     }
 
-    private static final String FORMAT = "1"; // a later program may write more fields, and can still read these
+    private static final String FORMAT = "1"; // lets a later release add fields and still read old requests
 
-    /** Makes bytes of requests, for the network and the disk, and requests of bytes. */
+    /** Serializes requests for the network and the disk. */
     static final Codec<Request> CODEC = Codec.of(Request::toBytes, Request::of);
 
     public Request {
         if (seat.contains("\t")) {
-            throw new IllegalArgumentException("the name of a seat has no tab");
+            throw new IllegalArgumentException("a seat name must not contain a tab");
         }
     }
 

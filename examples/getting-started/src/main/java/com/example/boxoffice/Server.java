@@ -10,10 +10,10 @@ import dev.multipaxos.transport.netty.NettyTransport;
 import java.nio.file.Path;
 import java.time.Duration;
 
-/** One member of the cluster. Its id is the argument; {@code -Dmembers=} names other members than those below. */
+/** Runs the member whose id is the argument. {@code -Dmembers=} overrides the default member list. */
 public final class Server {
 
-    private static final int VERSION = 1; // of this program: one more for each that changes what members do
+    private static final int VERSION = 1; // increment it whenever a release changes how requests are executed
 
     static Membership members() {
         return Membership.of(System.getProperty("members", "1=127.0.0.1:7001,2=127.0.0.1:7002,3=127.0.0.1:7003")
@@ -34,7 +34,7 @@ public final class Server {
                 .listener(new NodeListener() {
                     @Override
                     public void stopped(Throwable cause) {
-                        System.exit(1); // the node cannot go on, and has logged why
+                        System.exit(1); // the node has stopped and has logged the cause
                     }
                 })
                 .start();

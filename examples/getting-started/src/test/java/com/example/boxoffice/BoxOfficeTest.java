@@ -15,7 +15,7 @@ class BoxOfficeTest {
         cluster.run(new Bookings());
     }
 
-    /** Two guests who want the same four seats. */
+    /** Two guests compete for the same four seats. */
     static class Bookings implements Workload<Request, String> {
 
         @Override

@@ -36,9 +36,10 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Does what {@code docs/guide/getting-started.md} says: runs the commands of its shell blocks that install a program, start members and
- * clients, or kill a member, from the top of the page to its end, and waits for the output that the page shows behind each. Where the
- * page has a changed program built, this builds it in the place of the first, under the members that run. Only the ports are others.
+ * Follows {@code docs/guide/getting-started.md} from top to bottom. It runs the shell commands that install the
+ * program, start members and clients, or kill a member, and waits for the output that the page shows after each. When
+ * the page builds a changed program, the test overwrites the first build while the members are running. Only the ports
+ * differ from the page.
  */
 class PageIT {
 
@@ -48,7 +49,7 @@ class PageIT {
     private static final Pattern PROCESS = Pattern.compile("member (\\d+) .*process: (\\d+)");
     private static final int MEMBERS = 3;
 
-    /** What the page changes: a line of a file, and what it is to be. */
+    /** An edit that the page makes to one line of a source file. */
     private record Change(String file, String before, String after) {}
 
     private static final List<Change> CHANGES = List.of(
@@ -74,20 +75,20 @@ class PageIT {
 
     @Test
     @Timeout(300)
-    void the_commands_of_the_page_do_what_it_says() throws Exception {
+    void the_commands_of_the_tutorial_print_the_documented_output() throws Exception {
         copy(Path.of("target", "box-office.jar"));
         try (Stream<Path> libraries = Files.list(Path.of("target", "lib"))) {
             libraries.forEach(this::copy);
         }
         String page = Files.readString(PAGE);
-        Map<String, Integer> processesOnPage = new HashMap<>(); // the member's id by the number that the page shows
+        Map<String, Integer> processesOnPage = new HashMap<>(); // maps the page's process ids to member ids
         PROCESS.matcher(page)
                 .results()
                 .forEach(shown -> processesOnPage.put(shown.group(2), Integer.valueOf(shown.group(1))));
 
-        int begin = 0; // of the output of the last commands
-        boolean ran = false; // whether the last commands were such
-        boolean isBuilt = false; // the first time by Maven, before this test
+        int begin = 0; // the index of the first output line of the latest shell block
+        boolean ran = false; // whether the latest shell block was executed
+        boolean isBuilt = false; // Maven has done the first build before this test.
         Matcher block = BLOCK.matcher(page);
         while (block.find()) {
             List<String> lines = block.group(2).lines().toList();
@@ -109,10 +110,10 @@ class PageIT {
                 }
             }
         }
-        assertEquals(MEMBERS, stopped.size(), "the page starts every member again");
+        assertEquals(MEMBERS, stopped.size(), "the page restarts every member");
     }
 
-    /** Writes another program over the one from which the page has installed the first. */
+    /** Builds the changed program and overwrites the jar from which the first version was installed. */
     private void buildChanged(String page) throws IOException {
         Path sources = Files.createDirectories(directory.resolve("src"));
         try (Stream<Path> files = Files.list(Path.of("src", "main", "java", "com", "example", "boxoffice"))) {
@@ -121,7 +122,9 @@ class PageIT {
                 for (Change change : CHANGES) {
                     if (file.endsWith(change.file())) {
                         assertTrue(page.contains("\n" + change.after() + "\n"), "the page has " + change);
-                        assertTrue(text.contains(change.before()), change + " has something to change");
+                        assertTrue(
+                                text.contains(change.before()),
+                                "the source contains the line to replace for " + change);
                         text = text.replace(change.before(), change.after());
                     }
                 }
@@ -203,7 +206,7 @@ class PageIT {
         return process;
     }
 
-    /** All are held at once, so that no two are the same. */
+    /** Finds free ports. All sockets stay open until the end, so that the ports are distinct. */
     private static String freeAddresses() {
         List<ServerSocket> held = new ArrayList<>();
         try {
@@ -222,7 +225,7 @@ class PageIT {
         }
     }
 
-    /** What all processes have printed, line by line. */
+    /** The output lines of all processes. */
     private static final class Output {
         private final List<String> lines = new ArrayList<>();
 
@@ -247,7 +250,7 @@ class PageIT {
             return lines.size();
         }
 
-        /** Waits for a line of the page: {@code …} stands for anything, and the numbers of processes are others. */
+        /** Waits for an output line that the page shows. {@code …} matches any text, and process ids may differ. */
         synchronized void await(String shown, int begin) throws InterruptedException {
             assertFalse(shown.isBlank(), "an empty line on the page");
             Pattern expected = Pattern.compile(Pattern.quote(shown)

@@ -16,16 +16,16 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
-/** The mistake that {@code docs/guide/getting-started.md} plants is found as the page says. */
+/** Checks that the simulation reports the deliberate bug of {@code docs/guide/getting-started.md} as shown there. */
 class PageTest {
 
     private static final Path PAGE = Path.of("..", "..", "docs", "guide", "getting-started.md");
-    private static final int SEEDS = 50; // as for a @ClusterTest
-    private static final int FINDING_MIN = 35; // nine seeds in ten do
-    private static final int PRINTED = 3; // then the test ends
-    private static final long EVENTS = 5_000; // as for a @ClusterTest
+    private static final int SEEDS = 50; // the default of @ClusterTest
+    private static final int FINDING_MIN = 35; // About nine seeds in ten find the bug.
+    private static final int PRINTED = 3; // A @ClusterTest stops after this many failures.
+    private static final long EVENTS = 5_000; // the default of @ClusterTest
 
-    /** Reads the number of the last ticket, and forgets it. */
+    /** Fails to restore the number of the last ticket. */
     private static final class Forgetful extends BoxOffice {
         @Override
         public void restore(InputStream in) throws IOException {
@@ -36,7 +36,7 @@ class PageTest {
     }
 
     @Test
-    void the_failure_on_the_page_is_what_the_test_prints() throws IOException {
+    void the_failure_shown_in_the_tutorial_matches_the_actual_output() throws IOException {
         Matcher shown = Pattern.compile("(?m)^seed=.*$").matcher(Files.readString(PAGE));
         assertTrue(shown.find(), "the page shows a failure");
         List<String> printed = new ArrayList<>();
@@ -53,12 +53,12 @@ class PageTest {
                 printed.add(kind(found.getMessage()));
             }
         }
-        assertTrue(printed.size() >= FINDING_MIN, () -> "only " + printed.size() + " seeds find the mistake");
+        assertTrue(printed.size() >= FINDING_MIN, () -> "only " + printed.size() + " seeds found the bug");
         List<String> first = printed.subList(0, PRINTED);
-        assertTrue(first.contains(kind(shown.group())), () -> "none is as on the page: " + first);
+        assertTrue(first.contains(kind(shown.group())), () -> "no failure matches the page: " + first);
     }
 
-    /** {@return what stays when seeds lead elsewhere} */
+    /** {@return the message without the details that depend on the seed} */
     private static String kind(String message) {
         return message.replaceAll("; replay: .*", "")
                 .replaceAll("\\d+", "#")

@@ -10,7 +10,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
 
-/** One member of the bank. Says each second what its own copy holds, and ends with its input. */
+/** One member of the bank. It prints the state of its replica every second, and exits when standard input closes. */
 public final class BankMember {
     private static final long SECOND_MILLIS = 1_000;
     private static final int ACCOUNTS = 1_000;
@@ -21,7 +21,7 @@ public final class BankMember {
     /**
      * Runs a member.
      *
-     * @param arguments its id, an empty or used directory, and all members, {@code 1=host:port} each
+     * @param arguments the member's id, its data directory, and then each member as {@code 1=host:port}
      * @throws InterruptedException never
      */
     public static void main(String[] arguments) throws InterruptedException {
@@ -52,16 +52,16 @@ public final class BankMember {
         }
     }
 
-    /** The input ends with the process that has started this one. */
+    /** Blocks until standard input closes, which happens when the parent process exits. */
     private static void awaitEndOfInput() {
         try {
             System.in.transferTo(OutputStream.nullOutputStream());
         } catch (IOException e) {
-            // it has ended, too
+            // A read error also means that the input is closed.
         }
     }
 
-    /** What this member's copy holds, without asking any other. */
+    /** Prints the total and a digest of the local replica, without contacting other members. */
     private static void say(SqlDatabase database) {
         List<SqlRow> balances = database.query(Consistency.LOCAL, "SELECT balance FROM account ORDER BY id");
         long total = balances.stream().mapToLong(row -> row.getLong("balance")).sum();

@@ -14,11 +14,11 @@ final class Tellers implements AutoCloseable {
     private static final int ACCOUNTS = 1_000;
     private static final int AMOUNT_MAX = 100;
 
-    /** How many transfers took effect. */
+    /** The number of successful transfers. */
     final AtomicLong paid = new AtomicLong();
-    /** How many had no effect, since the money was not there. */
+    /** The number of transfers that were rejected for insufficient funds. */
     final AtomicLong refused = new AtomicLong();
-    /** How many failed while nobody led, or were given up by a teller that others always outran. */
+    /** The number of transfers that failed because there was no leader or because of repeated conflicts. */
     final AtomicLong failed = new AtomicLong();
 
     private final SqlClient client;
@@ -34,7 +34,7 @@ final class Tellers implements AutoCloseable {
         }
     }
 
-    /** {@return how often a transfer had to run again, since another one had changed the same account} */
+    /** {@return the number of retries caused by a concurrent transfer on the same account} */
     long conflicts() {
         return client.conflicts();
     }
@@ -63,7 +63,7 @@ final class Tellers implements AutoCloseable {
         }
     }
 
-    /** Ends them; each finishes its transfer. */
+    /** Stops the tellers and waits until each has finished its current transfer. */
     void stop() {
         stopped = true;
         for (Thread thread : threads) {

@@ -23,16 +23,16 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executors;
 
 /**
- * A replicated counter as a service manager or Kubernetes runs it: the environment says which member it is, probes ask over HTTP how it
- * is, and SIGTERM ends it. {@code docs/guide/containers.md} shows it.
+ * A replicated counter for a service manager or Kubernetes. It reads its configuration from environment variables,
+ * serves health probes over HTTP, and shuts down on SIGTERM. See {@code docs/guide/containers.md}.
  *
  * <table>
- * <caption>The environment</caption>
- * <tr><td>{@code POD_NAME}</td><td>{@code counter-0}, {@code counter-1} …: the members 1, 2 …</td></tr>
- * <tr><td>{@code MEMBERS}</td><td>all members, {@code 1=counter-0.counter:7001,…}</td></tr>
- * <tr><td>{@code LISTEN}</td><td>where other members connect, {@code 0.0.0.0:7001}</td></tr>
- * <tr><td>{@code HTTP}</td><td>where probes and callers connect, {@code 0.0.0.0:8080}</td></tr>
- * <tr><td>{@code DATA}</td><td>the directory of the storage</td></tr>
+ * <caption>Environment variables</caption>
+ * <tr><td>{@code POD_NAME}</td><td>{@code counter-0} for member 1, {@code counter-1} for member 2, …</td></tr>
+ * <tr><td>{@code MEMBERS}</td><td>the member list, {@code 1=counter-0.counter:7001,…}</td></tr>
+ * <tr><td>{@code LISTEN}</td><td>the listen address for other members, {@code 0.0.0.0:7001}</td></tr>
+ * <tr><td>{@code HTTP}</td><td>the listen address for probes and callers, {@code 0.0.0.0:8080}</td></tr>
+ * <tr><td>{@code DATA}</td><td>the data directory</td></tr>
  * </table>
  */
 public final class CounterMember {
@@ -43,26 +43,26 @@ public final class CounterMember {
     }
 
     /**
-     * Runs a member until the process is told to end.
+     * Runs a member until the process is terminated.
      *
-     * @param args none
-     * @throws IOException if nothing can listen at {@code HTTP}
+     * @param args unused
+     * @throws IOException if the {@code HTTP} address cannot be bound
      */
     public static void main(String[] args) throws IOException {
-        System.setProperty("kv.log", "INFO"); // read by logback.xml, before anything is logged
+        System.setProperty("kv.log", "INFO"); // logback.xml reads this, so set it before any logging.
         HttpServer http = HttpServer.create(address(variable("HTTP")), 0);
         String pod = variable("POD_NAME");
-        int id = Integer.parseInt(pod.substring(pod.lastIndexOf('-') + 1)) + 1; // ids begin with 1
+        int id = Integer.parseInt(pod.substring(pod.lastIndexOf('-') + 1)) + 1; // member ids start at 1
         Membership membership = Membership.of(variable("MEMBERS").split(","));
         PaxosNode<Long, Long> node = PaxosNode.builder(new HelloCounter(), Codec.int64(), Codec.int64())
                 .member(id, membership)
-                .bind(variable("LISTEN")) // the pod's own name may not be known yet
+                .bind(variable("LISTEN")) // the pod's own name may not resolve yet
                 .storage(FileStorage.at(Path.of(variable("DATA"))))
                 .transport(NettyTransport.tcp())
                 .listener(new NodeListener() {
                     @Override
                     public void stopped(Throwable cause) {
-                        System.exit(1); // whoever watches the process starts it again
+                        System.exit(1); // the service manager restarts the process
                     }
                 })
                 .start();
@@ -71,7 +71,7 @@ public final class CounterMember {
     }
 
     private static String variable(String name) {
-        return Objects.requireNonNull(System.getenv(name), () -> "the environment has no " + name);
+        return Objects.requireNonNull(System.getenv(name), () -> "the environment variable " + name + " is not set");
     }
 
     private static InetSocketAddress address(String text) {
@@ -84,16 +84,16 @@ public final class CounterMember {
         http.createContext("/ready", exchange -> tell(exchange, isReady()));
         http.createContext("/whole", this::whole);
         http.createContext("/add", this::add);
-        http.setExecutor(Executors.newCachedThreadPool()); // a probe that waits holds up no other
+        http.setExecutor(Executors.newCachedThreadPool()); // A slow probe must not block other requests.
         http.start();
     }
 
-    /** Whether the process need not be started again. That other members are away is no reason to. */
+    /** Returns false if the process must be restarted. The failure of other members is no reason for a restart. */
     private boolean isLive() {
         return node.status().health().isLive();
     }
 
-    /** Whether this member can serve: it has executed all that was chosen, and reaches a leader who reaches a majority. */
+    /** Returns whether this member has caught up and can reach a leader that has a majority. */
     private boolean isReady() {
         try {
             node.read(Consistency.LINEARIZABLE, () -> true, Duration.ofSeconds(1))
@@ -104,7 +104,7 @@ public final class CounterMember {
         }
     }
 
-    /** Whether this member can serve, and the cluster could go on without any one of its members. */
+    /** Responds with 200 if this member is ready and any single member can be stopped safely. */
     private void whole(HttpExchange exchange) throws IOException {
         try {
             StopSafety safety = node.checkStopSafety(Duration.ofSeconds(2)).join();
@@ -123,7 +123,7 @@ public final class CounterMember {
         }
     }
 
-    /** A probe looks at the code only; the text is for people. */
+    /** Responds to a probe, which checks only the status code. The body is for operators. */
     private void tell(HttpExchange exchange, boolean isSo) throws IOException {
         answer(exchange, isSo ? 200 : 503, node.status());
     }

@@ -16,7 +16,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 
 /**
- * A replicated counter in one class. Run it three times, each command in a terminal of its own:
+ * A replicated counter in one class. Run each of these commands in its own terminal:
  *
  * <pre>
  * java -cp examples/target/examples.jar dev.multipaxos.examples.counter.HelloCounter 1
@@ -24,7 +24,7 @@ import java.time.Duration;
  * java -cp examples/target/examples.jar dev.multipaxos.examples.counter.HelloCounter 3
  * </pre>
  *
- * <p>Each adds one, prints what it read back, and goes on running until Ctrl+C.
+ * <p>Each process adds one, prints the value that it reads back, and keeps running until you press Ctrl+C.
  */
 public final class HelloCounter implements StateMachine<Long, Long> {
     private long value;
@@ -46,9 +46,10 @@ public final class HelloCounter implements StateMachine<Long, Long> {
     }
 
     /**
-     * Runs one of the three members, with its data in {@code data/node-ID}. The node keeps the process alive when this returns.
+     * Runs one of the three members, with its data in {@code data/node-ID}. The node keeps the process alive after this
+     * method returns.
      *
-     * @param args which one: 1, 2 or 3
+     * @param args the member's id: 1, 2 or 3
      */
     public static void main(String[] args) {
         int id = Integer.parseInt(args[0]);

@@ -10,7 +10,10 @@ import dev.multipaxos.transport.netty.NettyTransport;
 import java.nio.file.Path;
 import java.time.Duration;
 
-/** A counter for each customer, each a group of its own. Start it three times: with 1, 2 and 3, and some names. */
+/**
+ * Keeps one counter per customer, each in its own group. Start three processes with the ids 1, 2 and 3, each followed
+ * by some customer names.
+ */
 public final class ManyCounters {
 
     static final GroupType<HelloCounter, Long, Long> COUNTER =
@@ -28,11 +31,11 @@ public final class ManyCounters {
                 .member(id, Membership.of("1=127.0.0.1:7101", "2=127.0.0.1:7102", "3=127.0.0.1:7103"))
                 .storage(FileStorage.at(Path.of("data", "host-" + id)))
                 .transport(NettyTransport.tcp())
-                .timing(Timing.defaults().withCallDeadline(Duration.ofMinutes(5))) // the first start waits for all
+                .timing(Timing.defaults().withCallDeadline(Duration.ofMinutes(5))) // bootstrap waits for all hosts
                 .types(COUNTER)
                 .start();
         for (int i = 1; i < args.length; i++) {
-            var counter = host.create(COUNTER, args[i]).join(); // or the one that is there
+            var counter = host.create(COUNTER, args[i]).join(); // returns the group if it already exists
             System.out.printf("%s: %d%n", counter.name(), counter.propose(1L).join());
         }
     }

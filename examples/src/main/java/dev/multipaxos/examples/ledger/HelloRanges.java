@@ -7,7 +7,7 @@ import dev.multipaxos.storage.FileStorage;
 import dev.multipaxos.transport.netty.NettyTransport;
 import java.nio.file.Path;
 
-/** A server of a sorted map. Start it three times: with 1, 2 and 3. Then run {@link HelloRangesClient}. */
+/** A range server. Start three processes with the ids 1, 2 and 3, then run {@link HelloRangesClient}. */
 public final class HelloRanges {
 
     private HelloRanges() {}

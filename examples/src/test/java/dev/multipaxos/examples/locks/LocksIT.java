@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What {@code docs/guide/locks.md} shows, with three members in this process and several clients. */
+/** Runs the examples of {@code docs/guide/locks.md}, with three members and several clients in this process. */
 @Timeout(120)
 @SuppressWarnings("FutureReturnValueIgnored") // as on the page
 class LocksIT {
@@ -66,15 +66,15 @@ class LocksIT {
         return client;
     }
 
-    /** What a lock protects. */
+    /** A resource that is protected by a lock. */
     private static final class Printer {
         private final List<String> pages = new ArrayList<>();
         private long highest;
 
-        /** Refuses who has lost the lock, and does not know it yet. */
+        /** Rejects a caller that has lost the lock without noticing. */
         synchronized void print(String page, long token) {
             if (token < highest) {
-                throw new IllegalStateException("somebody else has had the printer since: " + token + " < " + highest);
+                throw new IllegalStateException("stale fencing token: " + token + " < " + highest);
             }
             highest = token;
             pages.add(page);
@@ -82,7 +82,7 @@ class LocksIT {
     }
 
     @Test
-    void it_does_what_the_page_says() throws Exception {
+    void the_lock_latch_and_queue_examples_work_and_a_stale_token_is_rejected() throws Exception {
         Printer printer = new Printer();
         PaxosClient<Request, Reply> client = client();
 
@@ -107,13 +107,13 @@ class LocksIT {
         Item mail = mails.take(Duration.ofSeconds(30)).orElseThrow();
         printer.print(mail.content(), latch.token());
         mails.done(mail).join();
-        assertThatThrownBy(() -> printer.print("too late", 1)).hasMessageContaining("somebody else");
+        assertThatThrownBy(() -> printer.print("too late", 1)).hasMessageContaining("stale fencing token");
     }
 
     @Test
-    void one_holds_a_lock_at_a_time_and_with_a_higher_token_than_all_before() throws Exception {
+    void a_lock_has_one_holder_at_a_time_and_its_tokens_increase() throws Exception {
         AtomicInteger holders = new AtomicInteger();
-        List<Long> tokens = new ArrayList<>(); // only who holds the lock adds to it
+        List<Long> tokens = new ArrayList<>(); // Only the lock holder adds to this list.
         ExecutorService threads = Executors.newFixedThreadPool(4);
         try {
             List<Future<?>> workers = new ArrayList<>();
@@ -141,14 +141,16 @@ class LocksIT {
     }
 
     @Test
-    void a_lock_that_is_not_free_in_time_is_not_waited_for_any_more() throws Exception {
+    void a_client_that_times_out_leaves_the_waiting_list_of_the_lock() throws Exception {
         InterProcessMutex first = new InterProcessMutex(client(), "door");
         InterProcessMutex second = new InterProcessMutex(client(), "door");
         assertThat(first.acquire(LONG)).isTrue();
         assertThat(second.acquire(Duration.ofMillis(50))).isFalse();
         assertThat(first.release().join()).isTrue();
         InterProcessMutex third = new InterProcessMutex(client(), "door");
-        assertThat(third.acquire(LONG)).as("nobody is in line before it").isTrue();
+        assertThat(third.acquire(LONG))
+                .as("no other client is waiting for the lock")
+                .isTrue();
     }
 
     @Test
@@ -167,7 +169,7 @@ class LocksIT {
     }
 
     @Test
-    void an_item_is_taken_by_one_and_comes_back_if_its_client_closes() throws Exception {
+    void a_queue_item_goes_to_one_client_and_returns_if_that_client_closes() throws Exception {
         DistributedQueue mails = new DistributedQueue(client(), "mails");
         PaxosClient<Request, Reply> ann = client();
         mails.put("to bob").join();

@@ -14,8 +14,8 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * The state machine of {@code docs/guide/differing-copies.md}: counts a balance for each number, in parts that are
- * summed up in turn.
+ * The example state machine of {@code docs/guide/differing-copies.md}. It keeps account balances in partitions, and its
+ * digest covers one partition at a time.
  */
 final class Accounts implements StateMachine<Accounts.Deposit, Long> {
 
@@ -35,13 +35,13 @@ final class Accounts implements StateMachine<Accounts.Deposit, Long> {
         return parts.get(Math.floorMod(account, PARTS));
     }
 
-    /** Answers the new balance. */
+    /** Returns the new balance. */
     @Override
     public Long apply(Context at, Deposit deposit) {
         return part(deposit.account()).merge(deposit.account(), deposit.amount(), Long::sum);
     }
 
-    /** Another part has its turn every ten seconds. */
+    /** Hashes a different partition every ten seconds. */
     @Override
     public OptionalLong digest(Context at) {
         long turn = at.logTime().getEpochSecond() / 10;

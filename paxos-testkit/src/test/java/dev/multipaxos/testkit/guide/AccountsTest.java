@@ -10,7 +10,7 @@ import java.io.IOException;
 import java.time.Instant;
 import org.junit.jupiter.api.Test;
 
-/** The digest of {@code docs/guide/differing-copies.md} does what the page says. */
+/** Tests the digest example of {@code docs/guide/differing-copies.md}. */
 class AccountsTest {
 
     private record At(long slot, Instant logTime) implements Context {}
@@ -20,7 +20,7 @@ class AccountsTest {
     }
 
     @Test
-    void each_balance_is_in_one_of_the_digests_and_a_restored_state_has_the_same() throws IOException {
+    void changing_one_balance_of_a_restored_state_changes_exactly_one_digest() throws IOException {
         Accounts accounts = new Accounts();
         for (int account = 0; account < 100; account++) {
             accounts.apply(at(0), new Deposit(account, 7L * account));

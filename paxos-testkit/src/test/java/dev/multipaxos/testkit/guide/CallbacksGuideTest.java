@@ -12,12 +12,12 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** What {@code docs/guide/threads-and-callbacks.md} shows is run here. */
+/** Runs the examples of {@code docs/guide/threads-and-callbacks.md}. */
 @Timeout(120)
 class CallbacksGuideTest {
 
     @Test
-    void a_callback_that_waits_fails_and_the_two_that_are_right_do_not() {
+    void a_blocking_callback_fails_and_composed_or_async_callbacks_succeed() {
         MemoryStorage disk = new MemoryStorage();
         try (PaxosNode<Stock.Command, Long> node = PaxosNode.builder(new Stock(), Stock.COMMANDS, Codec.int64())
                 .member(1, Membership.of("1=local:1"))
@@ -27,16 +27,16 @@ class CallbacksGuideTest {
             Stock.Command first = new Stock.Put("box", 1);
             Stock.Command second = new Stock.Put("shelf", 1);
             assertThat(node.propose(first).join()).isEqualTo(1);
-            disk.hold(); // no answer comes before the callbacks are there
+            disk.hold(); // Delays the results until the callbacks are attached.
 
-            // Wrong: the callback waits on the thread that has to execute what it waits for.
+            // Wrong: the callback blocks the thread that must execute the second command.
             CompletableFuture<Void> waiting = node.propose(first)
                     .thenAccept(answer -> node.propose(second).join());
 
-            // Right: nothing waits.
+            // Right: no thread blocks.
             CompletableFuture<Long> composed = node.propose(first).thenCompose(answer -> node.propose(second));
 
-            // Right, and takes a thread of a pool while it waits.
+            // Also right, but blocks a pool thread while it waits.
             CompletableFuture<Void> elsewhere = node.propose(first)
                     .thenAcceptAsync(answer -> node.propose(second).join());
 

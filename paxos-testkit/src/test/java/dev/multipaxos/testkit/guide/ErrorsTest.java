@@ -25,7 +25,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** What {@code docs/guide/errors.md} shows is run here. */
+/** Runs the examples of {@code docs/guide/errors.md}. */
 @Timeout(60)
 class ErrorsTest {
 
@@ -46,9 +46,9 @@ class ErrorsTest {
         node.close();
     }
 
-    /** Proposes a command that may come again until it is answered, or was tried so often. */
+    /** Proposes an idempotent command until it succeeds, making at most {@code tries} attempts. */
     static <R> R propose(Supplier<CompletableFuture<R>> proposal, int tries) {
-        CompletionException unknown = null; // a try that may still be executed, whatever the later ones say
+        CompletionException unknown = null; // an attempt that may still be executed, even if later ones fail
         for (int left = tries - 1; ; left--) {
             try {
                 return proposal.get().join();
@@ -63,7 +63,7 @@ class ErrorsTest {
         }
     }
 
-    /** {@return whether the same order can be proposed again at once} */
+    /** {@return whether the command can be retried immediately} */
     private static boolean isWorthAnotherTry(Throwable failure) {
         return failure instanceof PaxosException.Unavailable
                 || failure instanceof PaxosException.OutcomeUnknown
@@ -76,7 +76,10 @@ class ErrorsTest {
                 .join();
     }
 
-    /** Where the loop is not given the processor for so long, both tries end before they have left, and need longer. */
+    /**
+     * Returns the failure of two attempts to order pens. If the event loop gets no CPU time before the deadline, both
+     * attempts time out before they are sent, so the method retries with a longer deadline.
+     */
     private Throwable failureOfPens(Duration deadline) {
         Throwable failure = catchThrowable(() -> propose(() -> node.propose("pens", deadline), 2));
         boolean hasNotLeft = failure.getCause() instanceof PaxosException.Unavailable;
@@ -84,7 +87,7 @@ class ErrorsTest {
     }
 
     @Test
-    void an_order_of_unknown_outcome_is_placed_again_and_has_one_number() {
+    void an_order_retried_after_an_unknown_outcome_gets_only_one_number() {
         assertThat(propose(() -> node.propose("books", LONG), 1)).isEqualTo(1);
         disk.hold();
         assertThat(failureOfPens(SHORT)).hasCauseInstanceOf(PaxosException.OutcomeUnknown.class);
@@ -95,7 +98,7 @@ class ErrorsTest {
     }
 
     @Test
-    void an_earlier_unknown_outcome_is_not_forgotten_over_a_later_failure_that_is_definite() {
+    void an_unknown_outcome_is_reported_even_if_a_later_attempt_fails_definitely() {
         PaxosException unknown = new PaxosException.OutcomeUnknown("the first try");
         Iterator<PaxosException> failures = List.of(unknown, new PaxosException.Unavailable("the second try"))
                 .iterator();
@@ -105,13 +108,13 @@ class ErrorsTest {
     }
 
     @Test
-    void many_orders_are_placed_without_more_open_calls_than_the_node_takes() throws InterruptedException {
+    void a_semaphore_keeps_pending_calls_within_the_limit_of_the_node() throws InterruptedException {
         List<String> orders =
                 IntStream.range(0, 5_000).mapToObj(i -> "order " + i).toList();
         Semaphore open = new Semaphore(1_000);
         List<CompletableFuture<Long>> placed = new ArrayList<>();
         for (String order : orders) {
-            open.acquire(); // waits while 1,000 calls are open
+            open.acquire(); // blocks while 1,000 calls are pending
             placed.add(node.propose(order).whenComplete((number, failure) -> open.release()));
         }
         assertThat(placed).allSatisfy(order -> assertThat(order.join()).isPositive());

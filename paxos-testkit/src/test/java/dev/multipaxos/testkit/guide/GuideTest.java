@@ -22,11 +22,11 @@ import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What {@code docs/guide/state-machines.md} and {@code docs/guide/configuration.md} show is run here. */
+/** Runs the examples of {@code docs/guide/state-machines.md} and {@code docs/guide/configuration.md}. */
 class GuideTest {
 
     @Test
-    void it_does_what_the_page_says() {
+    void the_locker_example_executes_commands_and_serves_reads() {
         try (PaxosNode<Lockers.Take, String> node = PaxosNode.builder(new Lockers(), Lockers.COMMANDS, Codec.utf8())
                 .member(1, Membership.of("1=local:1"))
                 .storage(new MemoryStorage())
@@ -36,7 +36,7 @@ class GuideTest {
             assertThat(other).isNull();
             assertThat(node.propose(new Lockers.Take(7, "bob", 60)).join()).isEqualTo("ann");
 
-            StateReader<Lockers> lockers = node.reader(Lockers.class); // may be kept
+            StateReader<Lockers> lockers = node.reader(Lockers.class); // reusable
             int taken = lockers.read(Consistency.LINEARIZABLE, state -> state.everTaken())
                     .join();
             assertThat(taken).isEqualTo(1);
@@ -44,7 +44,7 @@ class GuideTest {
     }
 
     @Test
-    void a_node_is_configured_as_the_page_says(@TempDir Path directory) {
+    void a_node_starts_with_the_example_configuration(@TempDir Path directory) {
         int id = 1;
         Membership members = Membership.of("1=127.0.0.1:7001");
         String listen = "127.0.0.1:0";
@@ -57,7 +57,7 @@ class GuideTest {
 
         PaxosNode<Lockers.Take, String> node = PaxosNode.builder(new Lockers(), Lockers.COMMANDS, Codec.utf8())
                 .member(id, members)
-                .bind(listen) // the member's own address unless called
+                .bind(listen) // defaults to the member's own address
                 .storage(storage)
                 .transport(NettyTransport.tcp(options))
                 .timing(timing)
@@ -70,11 +70,11 @@ class GuideTest {
     }
 
     @Test
-    void old_versions_of_a_command_are_understood_and_unknown_ones_refused() {
+    void the_codec_decodes_old_command_versions_and_rejects_unknown_ones() {
         assertThat(Lockers.COMMANDS.decode(Bytes.utf8("1\t7\tann"))).isEqualTo(new Lockers.Take(7, "ann", 3_600));
         Lockers.Take take = new Lockers.Take(8, "bob", 60);
         assertThat(Lockers.COMMANDS.decode(Lockers.COMMANDS.encode(take))).isEqualTo(take);
         assertThatThrownBy(() -> Lockers.COMMANDS.decode(Bytes.utf8("3\t7\tann")))
-                .hasMessageContaining("no version 3");
+                .hasMessageContaining("unknown version 3");
     }
 }

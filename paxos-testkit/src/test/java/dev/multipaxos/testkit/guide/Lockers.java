@@ -23,7 +23,7 @@ final class Lockers implements StateMachine<Lockers.Take, String> {
 
     private final SortedMap<Integer, Held> held = new TreeMap<>();
 
-    /** Answers who has the locker; null if nobody had, and it is yours now. */
+    /** Returns the current holder of the locker, or null if it was free and the caller now holds it. */
     @Override
     public String apply(Context at, Take take) {
         Held now = held.get(take.locker());
@@ -34,7 +34,7 @@ final class Lockers implements StateMachine<Lockers.Take, String> {
         return null;
     }
 
-    /** {@return how many lockers somebody has ever had} */
+    /** {@return the number of lockers that have ever been taken} */
     int everTaken() {
         return held.size();
     }
@@ -44,9 +44,9 @@ final class Lockers implements StateMachine<Lockers.Take, String> {
                 String[] fields = new String(bytes, UTF_8).split("\t", 4);
                 int locker = Integer.parseInt(fields[1]);
                 return switch (fields[0]) {
-                    case "1" -> new Take(locker, fields[2], 3_600); // before one could say for how long
+                    case "1" -> new Take(locker, fields[2], 3_600); // version 1 had no duration
                     case "2" -> new Take(locker, fields[3], Long.parseLong(fields[2]));
-                    default -> throw new IllegalArgumentException("no version " + fields[0] + " of Take is known");
+                    default -> throw new IllegalArgumentException("unknown version " + fields[0] + " of Take");
                 };
             });
 

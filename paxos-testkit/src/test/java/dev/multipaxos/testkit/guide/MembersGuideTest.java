@@ -16,7 +16,7 @@ import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** What {@code docs/guide/changing-members.md} and {@code witnesses.md} show is run here. */
+/** Runs the examples of {@code docs/guide/changing-members.md} and {@code witnesses.md}. */
 class MembersGuideTest {
 
     private static final Membership FOUNDERS = Membership.of("1=lockers-1:1", "2=lockers-2:2", "3=lockers-3:3");
@@ -34,7 +34,7 @@ class MembersGuideTest {
     private static PaxosNode<Lockers.Take, String> join(
             String address, String[] members, DurableStorage storage, Transport transport) {
         PaxosNode<Lockers.Take, String> node = PaxosNode.builder(new Lockers(), Lockers.COMMANDS, Codec.utf8())
-                .join(new Member(4, address), members) // where others reach this machine, and where some of them are
+                .join(new Member(4, address), members) // this node's address, and the addresses of some members
                 .storage(storage)
                 .transport(transport)
                 .start();
@@ -43,7 +43,7 @@ class MembersGuideTest {
 
     private static PaxosNode<Void, Void> witness(Membership membership, DurableStorage storage, Transport transport) {
         PaxosNode<Void, Void> witness = PaxosNode.witness()
-                .member(3, membership) // or join(…), in a cluster that runs
+                .member(3, membership) // or join(…) for a running cluster
                 .storage(storage)
                 .transport(transport)
                 .start();
@@ -52,7 +52,7 @@ class MembersGuideTest {
 
     @Test
     @Timeout(60)
-    void two_members_and_a_witness_go_on_without_one_of_the_two() {
+    void two_replicas_and_a_witness_stay_available_after_one_replica_stops() {
         PaxosNode<Lockers.Take, String> two = found(2);
         try (PaxosNode<Lockers.Take, String> one = found(1);
                 PaxosNode<Void, Void> witness = witness(FOUNDERS, new MemoryStorage(), network.transport(3))) {
@@ -62,13 +62,13 @@ class MembersGuideTest {
             assertThat(one.propose(new Lockers.Take(7, "bob", 60)).join()).isEqualTo("ann");
             Waits.await(() -> witness.status().leader() == 1);
         } finally {
-            two.close(); // once more, if it was not reached
+            two.close(); // The test may have failed before the first close.
         }
     }
 
     @Test
     @Timeout(60)
-    void a_machine_is_replaced_as_the_page_says() {
+    void a_stopped_member_is_replaced_by_a_joining_node() {
         List<PaxosNode<Lockers.Take, String>> nodes = new ArrayList<>();
         try {
             for (int id = 1; id <= 3; id++) {

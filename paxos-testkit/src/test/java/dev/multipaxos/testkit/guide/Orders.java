@@ -10,7 +10,10 @@ import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/** The state machine of {@code docs/guide/errors.md}: gives each order a number. An order that comes again keeps its number. */
+/**
+ * The example state machine of {@code docs/guide/errors.md}. It assigns each order a number, and returns the same
+ * number for a duplicate.
+ */
 final class Orders implements StateMachine<String, Long> {
 
     private final SortedMap<String, Long> numbers = new TreeMap<>();
@@ -21,7 +24,7 @@ final class Orders implements StateMachine<String, Long> {
         return numbers.computeIfAbsent(order, isNew -> ++last);
     }
 
-    /** {@return how many orders have a number} */
+    /** {@return the number of distinct orders} */
     int count() {
         return numbers.size();
     }

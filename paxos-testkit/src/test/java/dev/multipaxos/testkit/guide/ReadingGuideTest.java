@@ -15,7 +15,7 @@ import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** What {@code docs/guide/reading.md} shows is run here. */
+/** Runs the examples of {@code docs/guide/reading.md}. */
 class ReadingGuideTest {
 
     private final LocalNetwork network = new LocalNetwork(1);
@@ -30,7 +30,7 @@ class ReadingGuideTest {
 
     @Test
     @Timeout(60)
-    void each_read_sees_what_the_page_says() {
+    void linearizable_bounded_staleness_and_bookmark_reads_see_earlier_writes() {
         try (PaxosNode<Lockers.Take, String> node = start(1);
                 PaxosNode<Lockers.Take, String> another = start(2)) {
             node.propose(new Lockers.Take(7, "ann", 60)).join();

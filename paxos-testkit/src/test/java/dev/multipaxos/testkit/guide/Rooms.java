@@ -16,8 +16,8 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Meeting rooms, for {@code docs/guide/state-machines.md}: each is free again when its time is over, or whoever booked
- * it has gone.
+ * The meeting room example of {@code docs/guide/state-machines.md}. A room is released when its booking expires or when
+ * the session that booked it ends.
  */
 final class Rooms implements StateMachine<Rooms.Book, Rooms.Answer> {
 
@@ -29,11 +29,11 @@ final class Rooms implements StateMachine<Rooms.Book, Rooms.Answer> {
 
     private final SortedMap<Integer, Booked> booked = new TreeMap<>();
 
-    /** Answers who you are, and who has the room now. */
+    /** Returns the caller's session and the session that now holds the room. */
     @Override
     public Answer apply(Context at, Book book) {
         if (at.session() == 0) {
-            return new Answer(0, 0); // nobody has it: some member still runs a library without sessions
+            return new Answer(0, 0); // not booked: a member still runs a library without session events
         }
         Booked mine = new Booked(at.session(), at.logTime().plusSeconds(book.seconds()));
         Booked other = booked.putIfAbsent(book.room(), mine);

@@ -22,7 +22,7 @@ import java.util.SplittableRandom;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Test;
 
-/** The rooms of {@code docs/guide/state-machines.md}. */
+/** Tests the meeting room example of {@code docs/guide/state-machines.md}. */
 class RoomsTest {
 
     private record At(long slot, Instant logTime, long session) implements StateMachine.Context {}
@@ -32,7 +32,7 @@ class RoomsTest {
     }
 
     @Test
-    void a_room_is_free_again_when_its_time_is_over_or_its_session_has_ended() {
+    void a_room_is_released_when_its_booking_expires_or_its_session_ends() {
         Rooms rooms = new Rooms();
         assertThat(rooms.apply(at(1, 7), new Book(3, 60))).isEqualTo(new Answer(7, 7));
         assertThat(rooms.apply(at(2, 8), new Book(3, 60))).isEqualTo(new Answer(8, 7));
@@ -44,7 +44,7 @@ class RoomsTest {
         rooms.sessionEnded(at(63, 0), 8);
         assertThat(rooms.nextTimer()).isNull();
         assertThat(rooms.apply(at(64, 0), new Book(3, 60)))
-                .as("nobody could take it back")
+                .as("a booking without a session is rejected")
                 .isEqualTo(new Answer(0, 0));
     }
 
@@ -92,11 +92,11 @@ class RoomsTest {
     }
 
     @ClusterTest(seeds = 10)
-    void rooms_are_the_same_everywhere(ClusterSimulation cluster) {
+    void all_replicas_agree_on_the_bookings(ClusterSimulation cluster) {
         cluster.run(new Office());
     }
 
-    /** Its specification is told less than there is to know. */
+    /** A workload whose specification ignores part of its input. */
     private static final class Forgetful extends Office {
         private final UnaryOperator<Timed<Book>> memory;
 
@@ -104,7 +104,7 @@ class RoomsTest {
             this.memory = memory;
         }
 
-        /** A simulation lasts for seconds: few longer bookings would end in it. */
+        /** Books for one second, because few longer bookings would expire during a simulation. */
         @Override
         public Book command(SplittableRandom random) {
             return new Book(random.nextInt(3), 1);
@@ -120,7 +120,7 @@ class RoomsTest {
     }
 
     @Test
-    void a_specification_that_forgets_the_time_or_who_has_gone_does_not_explain_the_answers() {
+    void a_specification_that_ignores_log_time_or_ended_sessions_fails_the_check() {
         Forgetful timeless = new Forgetful(
                 book -> new Timed<>(book.command(), book.slot(), Instant.EPOCH, book.session(), book.ended()));
         Forgetful trusting = new Forgetful(

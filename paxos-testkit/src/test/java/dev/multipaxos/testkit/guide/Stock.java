@@ -13,22 +13,22 @@ import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/** The state machine of {@code docs/guide/upgrading.md}: what is in stock, in its version 3. */
+/** The example state machine of {@code docs/guide/upgrading.md}: version 3 of an inventory. */
 class Stock implements StateMachine<Stock.Command, Long> {
 
-    /** Which version of the application this is: counted up with each change of what members execute. */
+    /** The application version. It is incremented whenever the execution of commands changes. */
     static final int VERSION = 3;
 
-    /** What can be done. */
+    /** A command of the inventory. */
     sealed interface Command {}
 
-    /** Adds to what is there of an item. */
+    /** Adds to the stock of an item. */
     record Put(String item, long count) implements Command {}
 
-    /** Takes from one item and adds to another. Since version 2. */
+    /** Moves stock from one item to another. Added in version 2. */
     record Move(String from, String to, long count) implements Command {}
 
-    /** Asks which version every member runs. Since version 1, so that every member knows it when a client asks. */
+    /** Returns the cluster version. It has existed since version 1, so every member can decode it. */
     record AskVersion() implements Command {}
 
     private final SortedMap<String, Long> counts = new TreeMap<>();
@@ -48,7 +48,7 @@ class Stock implements StateMachine<Stock.Command, Long> {
 
     private long add(Context at, String item, long count) {
         long sum = counts.getOrDefault(item, 0L) + count;
-        if (at.version() >= 3) { // before, there could be less than nothing of an item
+        if (at.version() >= 3) { // earlier versions allowed negative stock
             sum = Math.max(0, sum);
         }
         counts.put(item, sum);
@@ -73,7 +73,7 @@ class Stock implements StateMachine<Stock.Command, Long> {
             case "put" -> new Put(fields[1], Long.parseLong(fields[2]));
             case "version" -> new AskVersion();
             case "move" -> new Move(fields[1], fields[2], Long.parseLong(fields[3]));
-            default -> throw new IllegalArgumentException("no command is called " + fields[0]);
+            default -> throw new IllegalArgumentException("unknown command " + fields[0]);
         };
     }
 

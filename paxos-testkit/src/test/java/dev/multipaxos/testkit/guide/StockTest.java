@@ -8,10 +8,13 @@ import dev.multipaxos.testkit.sim.Workload;
 import java.time.Instant;
 import java.util.SplittableRandom;
 
-/** What {@code docs/guide/testing-your-state-machine.md} says of versions: the old behaviour, the new one, and the change between them. */
+/**
+ * Runs the version example of {@code docs/guide/testing-your-state-machine.md}: the old behaviour, the new behaviour,
+ * and the transition between them.
+ */
 class StockTest {
 
-    /** Every member runs version {@code before}, and from slot 50 on version {@code after}. */
+    /** Every member runs version {@code before} until slot 50, and version {@code after} from then on. */
     record Shop(int before, int after) implements Workload<Stock.Command, Long> {
 
         record At(long slot, Instant logTime, int version) implements StateMachine.Context {}
@@ -30,7 +33,7 @@ class StockTest {
         @Override
         public Stock.Command command(SplittableRandom random) {
             String item = "item " + random.nextInt(3);
-            return before >= 2 && random.nextBoolean() // clients propose a Move when every member knows it
+            return before >= 2 && random.nextBoolean() // clients propose a Move only once all members support it
                     ? new Stock.Move(item, "item 3", 1)
                     : new Stock.Put(item, random.nextInt(-2, 3));
         }
@@ -47,17 +50,17 @@ class StockTest {
     }
 
     @ClusterTest(seeds = 10)
-    void the_old_behaviour(ClusterSimulation cluster) {
+    void replicas_agree_at_the_old_version(ClusterSimulation cluster) {
         cluster.run(new Shop(1, 1));
     }
 
     @ClusterTest(seeds = 10)
-    void the_change(ClusterSimulation cluster) {
+    void replicas_agree_while_the_version_changes(ClusterSimulation cluster) {
         cluster.run(new Shop(2, 3));
     }
 
     @ClusterTest(seeds = 10)
-    void the_new_behaviour(ClusterSimulation cluster) {
+    void replicas_agree_at_the_new_version(ClusterSimulation cluster) {
         cluster.run(new Shop(3, 3));
     }
 }

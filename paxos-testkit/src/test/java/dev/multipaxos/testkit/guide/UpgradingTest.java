@@ -17,7 +17,7 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-/** What {@code docs/guide/upgrading.md} shows is run here. */
+/** Runs the examples of {@code docs/guide/upgrading.md}. */
 class UpgradingTest {
 
     private static CompletableFuture<Long> move(PaxosNode<Stock.Command, Long> node, String from, String to) {
@@ -28,7 +28,7 @@ class UpgradingTest {
     }
 
     @Test
-    void it_does_what_the_page_says() {
+    void a_member_moves_stock_before_and_after_an_upgrade() {
         MemoryStorage storage = new MemoryStorage();
         try (PaxosNode<Stock.Command, Long> node = start(storage, 1, new CompletableFuture<>())) {
             assertThat(move(node, "box", "shelf").join()).isEqualTo(1);
@@ -41,7 +41,10 @@ class UpgradingTest {
         }
     }
 
-    /** For clients that are no members: a command that asks is answered at its place in the log, so what follows may rely on it. */
+    /**
+     * Moves stock from a remote client. The version request is executed in log order, so later commands can rely on its
+     * result.
+     */
     private static CompletableFuture<Long> move(PaxosClient<Stock.Command, Long> client, String from, String to) {
         return client.propose(new Stock.AskVersion()).thenCompose(version -> {
             if (version >= 2) {
@@ -52,7 +55,7 @@ class UpgradingTest {
     }
 
     @Test
-    void a_client_that_asks_is_told_the_version_though_nobody_else_says_anything() throws IOException {
+    void a_client_learns_the_new_version_even_if_no_other_command_is_proposed() throws IOException {
         String address = "127.0.0.1:" + Ports.free(1)[0];
         MemoryStorage storage = new MemoryStorage();
         try (PaxosClient<Stock.Command, Long> client = PaxosClient.builder(Stock.COMMANDS, Codec.int64())

@@ -25,8 +25,8 @@ import java.util.function.Consumer;
 import java.util.zip.CRC32;
 
 /**
- * The durable state machine of {@code docs/guide/state-machines.md}: counts the visits of pages, and keeps the counts in a file of its own,
- * a row of transactions. A start reads them up to the first that is not whole.
+ * The durable state machine of {@code docs/guide/state-machines.md}. It counts page visits and appends the counts to
+ * its own file as a sequence of transactions. At startup it reads the file up to the first incomplete transaction.
  */
 class Visits implements DurableStateMachine<String, Long>, AutoCloseable {
 
@@ -35,7 +35,7 @@ class Visits implements DurableStateMachine<String, Long>, AutoCloseable {
 
     private final Path file;
     private final SortedMap<String, Long> counts = new TreeMap<>();
-    private final Map<Bytes, Bytes> entries = new HashMap<>(); // the library's
+    private final Map<Bytes, Bytes> entries = new HashMap<>(); // owned by the library
     private final SortedMap<String, Long> changedCounts = new TreeMap<>(); // since the last transaction
     private FileChannel store;
     private long slot;
@@ -51,7 +51,7 @@ class Visits implements DurableStateMachine<String, Long>, AutoCloseable {
             ByteBuffer all = ByteBuffer.wrap(Files.readAllBytes(file));
             while (readTransaction(all)) {}
         }
-        replaceFile(); // what a crash has left of a transaction goes, and the rest becomes durable
+        replaceFile(); // drops an incomplete transaction and makes the rest durable
         entries.forEach((key, value) -> found.accept(new Entry(key, value)));
         return slot;
     }
@@ -63,7 +63,7 @@ class Visits implements DurableStateMachine<String, Long>, AutoCloseable {
         return count;
     }
 
-    /** One transaction: the counts that the slot has changed, the library's entries, and the slot. */
+    /** Writes one transaction with the changed counts, the library's entries and the slot. */
     @Override
     public void executed(long executed, List<Entry> changedEntries) {
         try {
@@ -76,7 +76,7 @@ class Visits implements DurableStateMachine<String, Long>, AutoCloseable {
                 durableSlot = slot;
             }
         } catch (IOException e) {
-            throw new UncheckedIOException(e); // stops the node, as it must: its state is not on the disk
+            throw new UncheckedIOException(e); // stops the node, because its state was not stored
         }
     }
 
@@ -85,7 +85,7 @@ class Visits implements DurableStateMachine<String, Long>, AutoCloseable {
         return durableSlot;
     }
 
-    /** For members that were away for long. */
+    /** Captures the state for members that need a snapshot to catch up. */
     @Override
     public Snapshot snapshot() {
         SortedMap<String, Long> captured = new TreeMap<>(counts);
@@ -118,7 +118,7 @@ class Visits implements DurableStateMachine<String, Long>, AutoCloseable {
         }
     }
 
-    /** Writes everything as one transaction into a new file, which takes the place of the old one at once or not at all. */
+    /** Writes the entire state as one transaction to a new file, which atomically replaces the old one. */
     private void replaceFile() throws IOException {
         if (store != null) {
             store.close();
@@ -134,13 +134,12 @@ class Visits implements DurableStateMachine<String, Long>, AutoCloseable {
         store.force(true);
         Files.move(next, file, StandardCopyOption.ATOMIC_MOVE);
         try (FileChannel directory = FileChannel.open(file.toAbsolutePath().getParent())) {
-            directory.force(true); // else a crash could bring the old file back
+            directory.force(true); // Without this fsync, a crash could undo the rename.
         }
         durableSlot = slot;
     }
 
-    // ---- how a transaction is written: its length, a checksum, and then the slot, the counts and the library's
-    // entries
+    // ---- transaction format: length, checksum, slot, counts, library entries
 
     private byte[] transaction(Map<String, Long> changedCounts, List<Entry> changedEntries) throws IOException {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
@@ -169,7 +168,7 @@ class Visits implements DurableStateMachine<String, Long>, AutoCloseable {
         }
     }
 
-    /** {@return false if there is none that is whole} */
+    /** {@return false if no complete transaction remains} */
     private boolean readTransaction(ByteBuffer from) throws IOException {
         if (from.remaining() < HEADER_BYTES) {
             return false;

@@ -30,7 +30,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The durable state machine of {@code docs/guide/state-machines.md} keeps what it promises. */
+/** Tests that the durable state machine of {@code docs/guide/state-machines.md} fulfils its contract. */
 @Timeout(120)
 class VisitsTest {
 
@@ -51,7 +51,7 @@ class VisitsTest {
     }
 
     @Test
-    void every_visit_counts_once_though_crashes_take_back_what_was_not_forced() throws IOException {
+    void every_visit_counts_once_although_crashes_lose_unsynced_writes() throws IOException {
         MemoryStorage disk = new MemoryStorage();
         long count = 0;
         int losses = 0;
@@ -72,14 +72,14 @@ class VisitsTest {
             }
             losses += crash(visits.durableSlot()) ? 1 : 0;
         }
-        assertThat(losses).as("crashes that took something back").isPositive();
+        assertThat(losses).as("crashes that lost data").isPositive();
     }
 
     /**
-     * Of what was not forced a machine that stops keeps any part: the end is missing, or there are zeros in its place. If no cut hits that
-     * part, everything is kept.
+     * Simulates a crash that loses part of the unsynced data: the end of the file is truncated or zeroed. If no random
+     * cut falls within the unsynced data, the file is left unchanged.
      *
-     * @return whether something was lost
+     * @return whether data was lost
      */
     private boolean crash(long durableSlot) throws IOException {
         byte[] written = Files.readAllBytes(file);
@@ -94,7 +94,7 @@ class VisitsTest {
         return false;
     }
 
-    /** {@return the slot that a start finds there} */
+    /** {@return the slot that {@code open} finds in a file with this content} */
     private long slot(byte[] content) throws IOException {
         Path copy = Files.write(directory.resolve("copy"), content);
         try (Visits visits = new Visits(copy)) {
@@ -102,7 +102,7 @@ class VisitsTest {
         }
     }
 
-    /** Visitors of three pages. */
+    /** A workload that visits three pages. */
     private static class Visitors implements Workload<String, Long> {
 
         @Override
@@ -112,7 +112,7 @@ class VisitsTest {
 
         @Override
         public StateMachine<String, Long> stateMachine() {
-            throw new UnsupportedOperationException("each needs a place");
+            throw new UnsupportedOperationException("this state machine needs a Place");
         }
 
         @Override
@@ -148,7 +148,7 @@ class VisitsTest {
     }
 
     @Test
-    void the_snapshot_of_another_member_takes_the_place_of_everything() throws IOException {
+    void installing_a_snapshot_replaces_the_state_and_the_library_entries() throws IOException {
         ByteArrayOutputStream snapshot = new ByteArrayOutputStream();
         try (Visits other = new Visits(directory.resolve("other"))) {
             other.open(entry -> {});

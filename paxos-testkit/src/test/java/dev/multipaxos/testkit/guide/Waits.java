@@ -7,13 +7,16 @@ import java.time.Duration;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 
-/** What the tests of the guide wait for. */
+/** Waits for conditions in the tests of the guide. */
 final class Waits {
     private static final Duration LONG = Duration.ofSeconds(30);
 
     private Waits() {}
 
-    /** Waits until a founder may vote. Commands are executed before all may, and none may leave before that. */
+    /**
+     * Waits until an initial member may vote. Commands can be executed before all members may vote, so a test must call
+     * this before it stops a member.
+     */
     static void awaitFounded(PaxosNode<?, ?> founder) {
         await(() -> founder.status().membership().awaitedFounders().isEmpty());
     }

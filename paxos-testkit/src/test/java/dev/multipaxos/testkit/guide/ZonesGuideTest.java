@@ -14,7 +14,7 @@ import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** What {@code docs/guide/zones.md} shows is run here. */
+/** Runs the examples of {@code docs/guide/zones.md}. */
 class ZonesGuideTest {
 
     private final LocalNetwork network = new LocalNetwork(1);
@@ -36,7 +36,7 @@ class ZonesGuideTest {
 
     @Test
     @Timeout(60)
-    void a_cluster_goes_on_without_its_largest_zone_and_gets_another_one() {
+    void a_cluster_survives_the_loss_of_its_largest_zone_and_replaces_it() {
         List<PaxosNode<Lockers.Take, String>> nodes = new ArrayList<>();
         try {
             for (int id = 1; id <= 5; id++) {

@@ -28,7 +28,10 @@ import java.util.SplittableRandom;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
 
-/** Ledgers with one thing wrong each: the simulation finds it, and says what it is, where, and on which node. */
+/**
+ * Simulates ledgers that each have one bug, and checks that the failure message names the problem, the slot and the
+ * node.
+ */
 class BrokenLedgersTest {
 
     private static final int SEEDS = 50;
@@ -48,7 +51,7 @@ class BrokenLedgersTest {
             + " differ, though the answers were equal: \\d+ bytes and \\d+, equal up to byte \\d+; executed since slot \\d+,"
             + " when the latter was as it should be: \\[" + ORDER + ".*\\]";
 
-    /** The ledger's workload, with something else in its place. */
+    /** The ledger's workload with a different state machine. */
     private static class Broken extends LedgerWorkload {
         private final Supplier<Ledger> machine;
 
@@ -62,7 +65,7 @@ class BrokenLedgersTest {
         }
     }
 
-    /** One that says less of itself: only its answers can be compared. */
+    /** A workload whose snapshots are not canonical, so that only responses can be compared. */
     private static final class Opaque extends Broken {
         Opaque(Supplier<Ledger> machine) {
             super(machine);
@@ -86,10 +89,10 @@ class BrokenLedgersTest {
         throw new AssertionError("none of " + SEEDS + " seeds caught it");
     }
 
-    // ---- the same everywhere
+    // ---- determinism
 
     @Test
-    void an_answer_that_depends_on_a_clock_of_the_node_is_caught() {
+    void a_response_that_depends_on_the_local_clock_is_caught() {
         class OwnClock extends Ledger {
             @Override
             public Receipt apply(Context at, Order order) {
@@ -100,7 +103,7 @@ class BrokenLedgersTest {
     }
 
     @Test
-    void chance_in_the_state_machine_is_caught() {
+    void randomness_in_the_state_machine_is_caught() {
         class Lottery extends Ledger {
             private final Random random = new Random();
 
@@ -113,7 +116,7 @@ class BrokenLedgersTest {
     }
 
     @Test
-    void a_digest_that_counts_what_no_snapshot_has_is_caught() {
+    void a_digest_of_state_that_is_not_in_the_snapshot_is_caught() {
         class Counting extends Ledger {
             private long digests;
 
@@ -128,7 +131,7 @@ class BrokenLedgersTest {
     }
 
     @Test
-    void an_order_of_hashes_is_caught() {
+    void a_response_that_depends_on_hash_iteration_order_is_caught() {
         class ByIdentity extends Ledger {
             private static final int TICKETS = 8;
 
@@ -166,7 +169,7 @@ class BrokenLedgersTest {
     }
 
     @Test
-    void an_answer_that_depends_on_the_node_is_caught() {
+    void a_response_that_depends_on_the_node_is_caught() {
         class KnowsItself extends Ledger {
             @Override
             public Receipt apply(Context at, Order order) {
@@ -179,7 +182,7 @@ class BrokenLedgersTest {
 
     @Test
     void state_that_all_nodes_of_a_process_share_is_caught() {
-        List<Order> all = new ArrayList<>(); // as a static field would be
+        List<Order> all = new ArrayList<>(); // This list acts like a static field.
         class Shares extends Ledger {
             @Override
             public Receipt apply(Context at, Order order) {
@@ -191,13 +194,13 @@ class BrokenLedgersTest {
     }
 
     @Test
-    void a_state_that_differs_is_caught_before_an_answer_does() {
+    void diverged_state_is_caught_before_any_response_differs() {
         class KeepsTheChange extends Ledger {
             @Override
             public Receipt apply(Context at, Order order) {
                 Receipt receipt = super.apply(at, order);
                 if (booked == 10) {
-                    balances.put(1_000, (long) System.identityHashCode(this)); // an account that nobody asks for
+                    balances.put(1_000, (long) System.identityHashCode(this)); // No client uses this account.
                 }
                 return receipt;
             }
@@ -215,7 +218,7 @@ class BrokenLedgersTest {
     }
 
     @Test
-    void a_snapshot_that_is_not_what_was_restored_is_caught() {
+    void a_restore_that_changes_the_state_is_caught() {
         class Renumbers extends Ledger {
             @Override
             public void restore(InputStream source) throws IOException {
@@ -229,7 +232,7 @@ class BrokenLedgersTest {
                         + " one: \\d+ bytes and \\d+, equal up to byte \\d+");
     }
 
-    /** Writes what is there when it is written, not what was when it was captured. */
+    /** Writes the live state instead of the state at the time of the capture. */
     private static final class Lazy extends Ledger {
         @Override
         public Snapshot snapshot() {
@@ -238,7 +241,7 @@ class BrokenLedgersTest {
     }
 
     @Test
-    void a_snapshot_that_shares_what_changes_is_caught() {
+    void a_snapshot_that_shares_mutable_state_is_caught() {
         assertThat(caught(() -> new Broken(Lazy::new)))
                 .matches("snapshot: of " + NODE + ", after slot \\d+; written \\d+ commands after it was captured it is"
                         + " another one than written at once: \\d+ bytes and \\d+, equal up to byte \\d+");
@@ -248,7 +251,7 @@ class BrokenLedgersTest {
                         + " captured, answers " + RECEIPT);
     }
 
-    /** Adds what it restores to what is there. */
+    /** Merges the snapshot into the existing state instead of replacing it. */
     private static final class Adds extends Ledger {
         @Override
         public void restore(InputStream source) throws IOException {
@@ -261,7 +264,7 @@ class BrokenLedgersTest {
     }
 
     @Test
-    void a_restore_that_does_not_replace_everything_is_caught() {
+    void a_restore_that_does_not_replace_the_whole_state_is_caught() {
         assertThat(caught(() -> new Broken(Adds::new)))
                 .matches("snapshot: of " + NODE
                         + ", after slot \\d+; the same state machine, restored from it after it had"
@@ -335,7 +338,7 @@ class BrokenLedgersTest {
     // ---- the specification
 
     @Test
-    void an_answer_that_is_not_that_of_the_specification_is_caught() {
+    void a_response_that_contradicts_the_specification_is_caught() {
         class OverdrawsByOne extends Ledger {
             @Override
             boolean isCovered(Order order) {
@@ -348,7 +351,7 @@ class BrokenLedgersTest {
     }
 
     @Test
-    void a_specification_that_throws_is_named() {
+    void a_specification_that_throws_is_reported() {
         class Paperless extends LedgerWorkload {
             @Override
             public Specification<Books, Order, Receipt> specification() {
@@ -362,7 +365,7 @@ class BrokenLedgersTest {
     // ---- codecs
 
     @Test
-    void a_codec_that_loses_something_is_caught() {
+    void a_lossy_codec_is_caught() {
         class Shorter extends LedgerWorkload {
             @Override
             public Codec<Order> commands() {
@@ -378,7 +381,7 @@ class BrokenLedgersTest {
     }
 
     @Test
-    void a_codec_that_does_not_understand_itself_is_caught() {
+    void a_codec_that_cannot_decode_its_own_output_is_caught() {
         class Truncates extends LedgerWorkload {
             @Override
             public Codec<Receipt> answers() {
@@ -391,7 +394,7 @@ class BrokenLedgersTest {
     }
 
     @Test
-    void a_command_that_is_larger_than_it_was_said_is_caught() {
+    void a_command_larger_than_the_declared_maximum_is_caught() {
         class Larger extends LedgerWorkload {
             @Override
             public int commandBytesMax() {
@@ -404,7 +407,7 @@ class BrokenLedgersTest {
     }
 
     @Test
-    void a_workload_that_throws_is_named() {
+    void a_workload_that_throws_is_reported() {
         class Empty extends LedgerWorkload {
             @Override
             public Order command(SplittableRandom random) {
@@ -414,10 +417,10 @@ class BrokenLedgersTest {
         assertThat(caught(Empty::new)).startsWith("workload: command() threw java.lang.IllegalArgumentException");
     }
 
-    // ---- and one with nothing wrong
+    // ---- a correct ledger
 
     @Test
-    void a_ledger_that_is_right_passes() {
+    void a_correct_ledger_passes() {
         for (long seed = 1; seed <= SEEDS; seed++) {
             new Simulation(seed, SimulationConfig.DEFAULT, new LedgerWorkload()).run(EVENTS);
             new Simulation(seed, SimulationConfig.DEFAULT, new Opaque(Ledger::new)).run(EVENTS);

@@ -12,7 +12,7 @@ import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/** Accounts and the money in them, of which a transfer makes none and loses none. Each booking has a number. */
+/** A ledger of account balances. Transfers preserve the total, and each booking gets a number. */
 class Ledger implements StateMachine<Ledger.Order, Ledger.Receipt> {
 
     enum Kind {
@@ -39,7 +39,7 @@ class Ledger implements StateMachine<Ledger.Order, Ledger.Receipt> {
         }
     }
 
-    /** The number of the booking, 0 if nothing was booked; and what is in the account now. */
+    /** The booking number, or 0 if no booking was made, and the resulting balance of the account. */
     record Receipt(long number, long balance) {
 
         byte[] toBytes() {

@@ -12,7 +12,7 @@ class LedgerTest {
     }
 
     @ClusterTest(seeds = 10, events = 2_000)
-    void five_nodes_that_lose_power(ClusterSimulation cluster) {
+    void five_nodes_survive_power_loss(ClusterSimulation cluster) {
         cluster.nodes(5, 5).faults(Fault.POWER_LOSS, Fault.POWER_LOSS_OF_ALL, Fault.LOSS);
         cluster.run(new LedgerWorkload());
     }

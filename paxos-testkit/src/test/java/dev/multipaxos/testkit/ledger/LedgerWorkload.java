@@ -12,7 +12,7 @@ import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 
-/** Four accounts, and clients who deposit, transfer and look. */
+/** A workload of deposits, transfers and balance queries on four accounts. */
 class LedgerWorkload implements Workload<Order, Receipt> {
 
     @Override
@@ -48,10 +48,10 @@ class LedgerWorkload implements Workload<Order, Receipt> {
 
     @Override
     public boolean snapshotsAreCanonical() {
-        return true; // it writes the accounts in the order of their numbers
+        return true; // snapshots list the accounts in sorted order
     }
 
-    /** The same on paper: as simple as can be, and without a thought to speed. */
+    /** The sequential model of the ledger, written for simplicity rather than speed. */
     record Books(Map<Integer, Long> balances, long booked) {
 
         Step<Books, Receipt> step(Order order) {

@@ -17,14 +17,14 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
-/** What {@code docs/guide/testing-your-state-machine.md} shows is run here. */
+/** Runs the examples of {@code docs/guide/testing-your-state-machine.md}. */
 class TutorialTest {
 
     private static final Path PAGE = Path.of("..", "docs", "guide", "testing-your-state-machine.md");
-    private static final long EVENTS = 5_000; // unless the annotation says something else
+    private static final long EVENTS = 5_000; // This is the default of @ClusterTest.
 
     @Test
-    void the_failure_on_the_page_is_what_is_printed() throws IOException {
+    void the_failure_shown_in_the_guide_matches_the_actual_output() throws IOException {
         Matcher block = Pattern.compile("(?s)```text\\n(.*?)```").matcher(Files.readString(PAGE));
         assertThat(block.find()).isTrue();
         String shown = block.group(1).strip();
@@ -37,7 +37,7 @@ class TutorialTest {
         assertThat(printed).anyMatch(message -> kind(message).equals(kind(shown.replaceFirst("; replay: .*", ""))));
     }
 
-    /** {@return what stays when seeds lead elsewhere} */
+    /** {@return the message without the details that depend on the seed} */
     private static String kind(String message) {
         return message.replaceAll("\\d+", "#")
                 .replaceAll("DEPOSIT|TRANSFER", "KIND")
@@ -60,7 +60,7 @@ class TutorialTest {
     }
 
     @Test
-    void without_junit_it_is_one_line() {
+    void a_simulation_runs_without_junit() {
         for (long seed = 1; seed <= 5; seed++) {
             new Simulation(seed, SimulationConfig.DEFAULT, new LedgerWorkload()).run(EVENTS);
         }

@@ -26,10 +26,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** The page about configuration has a row for each setting, none for anything else, and the defaults of the code. */
+/** Checks that the configuration page has exactly one row for each setting, with the default from the code. */
 class ConfigurationPageTest {
 
-    /** Where a setting is kept under another name than its own, or in several places. */
+    /** The fields of settings that are stored under a different name or in several fields. */
     private static final Map<String, List<String>> FIELDS = Map.of(
             "member", List.of("membership"),
             "join", List.of("joining"),
@@ -41,7 +41,7 @@ class ConfigurationPageTest {
             "valueBytes", List.of("valueBytesMax"),
             "frameBytes", List.of("frameBytesMax"));
 
-    /** What the page calls a setting that nobody has set, where that is not an error. */
+    /** The page's text for the default of an optional setting that has no value. */
     private static final Map<String, String> UNSET = Map.of(
             "bind",
             "the address in `member`",
@@ -89,7 +89,7 @@ class ConfigurationPageTest {
         assertThat(described).allMatch(setting -> changes.contains(setting) || begins.contains(setting));
     }
 
-    /** {@return the methods that give such a thing, and are to be used} */
+    /** {@return the names of the methods that return this type and are not deprecated} */
     private static Set<String> methods(Class<?> type, boolean isStatic) {
         return Arrays.stream(type.getMethods())
                 .filter(method -> method.getReturnType() == type
@@ -101,14 +101,14 @@ class ConfigurationPageTest {
 
     @ParameterizedTest
     @MethodSource("types")
-    void the_defaults_are_those_of_the_code(Class<?> type) throws ReflectiveOperationException, IOException {
+    void the_documented_defaults_match_the_code(Class<?> type) throws ReflectiveOperationException, IOException {
         List<String> wrong = new ArrayList<>();
         for (List<String> row : rows(type)) {
             String setting = setting(row);
             if (methods(type, false).contains(setting)) {
                 String expected = expected(type, setting, row.get(1).split(", ", -1));
                 if (!row.get(2).equals(expected)) {
-                    wrong.add(setting + ": the page says '" + row.get(2) + "', the code '" + expected + "'");
+                    wrong.add(setting + ": the page has '" + row.get(2) + "', the code has '" + expected + "'");
                 }
             }
         }
@@ -143,7 +143,7 @@ class ConfigurationPageTest {
     }
 
     @Test
-    void what_cannot_be_set_has_the_value_that_the_page_says() throws ReflectiveOperationException {
+    void the_documented_constants_match_the_code() throws ReflectiveOperationException {
         for (List<String> row : Tables.below(page, "What cannot be set")) {
             String[] constant = setting(row).split("\\.", -1);
             Class<?> type = constant[0].equals("Timing") ? Timing.class : Limits.class;

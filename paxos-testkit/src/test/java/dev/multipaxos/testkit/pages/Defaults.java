@@ -13,10 +13,10 @@ import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** The defaults of settings: by their getters, or by the source where there is none. */
+/** Finds the default of a setting through its getter, or in the source code if it has no getter. */
 final class Defaults {
 
-    /** Stands for a setting that has no value of its own. */
+    /** Marks a setting that has no default value. */
     static final Object UNSET = "unset";
 
     private static final Pattern DURATION = Pattern.compile("Duration\\.(of\\w+)\\((\\d+)\\)");
@@ -25,9 +25,9 @@ final class Defaults {
 
     private Defaults() {}
 
-    /** {@return what a component of a record of settings begins with} */
+    /** {@return the default of a component of a settings record} */
     static Object ofRecord(Class<?> type, String component) throws ReflectiveOperationException, IOException {
-        if (component.equals("memoryBytes")) { // the getter goes by the heap of the test
+        if (component.equals("memoryBytes")) { // The getter's result depends on the heap size.
             return value(found(Limits.class, "long MEMORY_BYTES_DEFAULT = (.+?);"));
         }
         Object defaults = type == Membership.class
@@ -39,7 +39,7 @@ final class Defaults {
         return isUnset ? UNSET : value;
     }
 
-    /** {@return what a field of a builder begins with} */
+    /** {@return the initial value of a builder's field} */
     static Object ofBuilder(Class<?> builder, String field) throws ReflectiveOperationException, IOException {
         String declared = found(builder, "class Builder.*?private ([^;=]* " + field + "(?: = [^;]+)?);");
         int equals = declared.indexOf(" = ");
@@ -49,7 +49,7 @@ final class Defaults {
         return declared.startsWith("int ") ? 0 : declared.startsWith("boolean ") ? false : UNSET;
     }
 
-    /** {@return what a storage does unless it is told otherwise} */
+    /** {@return the default values of a {@code FileStorage} setting} */
     static List<Object> ofStorage(String setting) throws ReflectiveOperationException, IOException {
         return switch (setting) {
             case "withSegmentBytes" -> List.of(FileStorage.SEGMENT_BYTES_DEFAULT);
@@ -59,13 +59,13 @@ final class Defaults {
                         value(found("Scrubber", "DAILY = new Schedule\\(.+?, (.+?)\\);")));
             case "withSpaceWatermarks" ->
                 List.of(found("Options", "DEFAULT =\\s+new Options\\(\\w+\\.\\w+, (0, 0), ")
-                        .replace("0, 0", "by the volume"));
+                        .replace("0, 0", "depends on the volume"));
             case "withEncryptionRequired" -> List.of(found("Options", "DAILY, null, (\\w+)\\)"));
-            default -> throw new IllegalArgumentException("nothing is known here of FileStorage." + setting);
+            default -> throw new IllegalArgumentException("unknown setting FileStorage." + setting);
         };
     }
 
-    /** {@return what TLS does unless it is told otherwise} */
+    /** {@return the default values of a {@code Tls} setting} */
     static List<Object> ofTls(String setting) throws IOException {
         String field = setting.substring(4, 5).toLowerCase(Locale.ROOT) + setting.substring(5);
         return List.of(found("Tls", " " + field + " = (\\w+);"));
@@ -85,7 +85,7 @@ final class Defaults {
         throw new IllegalArgumentException("no source of " + type + " has " + pattern);
     }
 
-    /** {@return the value of a simple expression; the text of any other} */
+    /** {@return the value of a simple expression, or the source text of any other expression} */
     private static Object value(String code) throws ReflectiveOperationException {
         Matcher duration = DURATION.matcher(code);
         Matcher number = NUMBER.matcher(code);
@@ -109,7 +109,7 @@ final class Defaults {
         return code.equals("List.of()") ? UNSET : code;
     }
 
-    /** {@return how a page writes a value} */
+    /** {@return the value in the format that the page uses} */
     static String text(Object value, String unit) {
         if (value instanceof Duration time) {
             return text(time);

@@ -16,7 +16,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** The page about errors has a row for each type and reason, and says of them what the code says. */
+/** Checks that the errors page has a row for each exception and reason, and that the rows match the code. */
 class ErrorsPageTest {
 
     private static final Pattern NAME = Pattern.compile("`([A-Z]\\w+)`");
@@ -68,7 +68,7 @@ class ErrorsPageTest {
     }
 
     @Test
-    void whether_a_command_may_have_been_executed_is_what_the_exception_says() {
+    void the_may_have_been_executed_column_matches_each_exception() {
         Map<String, String> described = Tables.below(page, "A call fails").stream()
                 .filter(row -> row.size() > 3)
                 .collect(Collectors.toMap(row -> row.get(0).replace("`", ""), row -> row.get(2)));
@@ -82,9 +82,9 @@ class ErrorsPageTest {
         }
     }
 
-    /** Where the page has …, a message has what differs from one to the next. */
+    /** An ellipsis on the page stands for the variable part of a message. */
     @Test
-    void the_messages_of_a_start_that_fails_are_those_of_the_code() throws IOException {
+    void the_quoted_startup_errors_occur_in_the_code() throws IOException {
         StringBuilder sources = new StringBuilder();
         for (Path source : Page.files(".java")) {
             if (source.toString().contains("/src/main/")) {

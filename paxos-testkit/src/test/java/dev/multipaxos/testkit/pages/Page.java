@@ -19,15 +19,15 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * A page of the documentation, taken apart.
+ * A parsed documentation page.
  *
- * @param file where it is, relative to {@link #ROOT}
- * @param prose its lines outside of blocks of code, each with its number
- * @param blocks the blocks of code between fences
+ * @param file the page's path, relative to {@link #ROOT}
+ * @param prose the numbered lines outside code blocks
+ * @param blocks the fenced code blocks
  */
 record Page(Path file, List<Line> prose, List<Block> blocks) {
 
-    /** The top of the tree, seen from this module. */
+    /** The repository root, relative to this module. */
     static final Path ROOT = Path.of("..");
 
     private static final Pattern HEADING = Pattern.compile("^#{1,6} +(.*)$");
@@ -37,12 +37,12 @@ record Page(Path file, List<Line> prose, List<Block> blocks) {
 
     record Block(int number, String language, String text) {}
 
-    /** {@return all pages of the tree, but what a build has made} */
+    /** {@return all pages in the repository, excluding build output} */
     static List<Page> all() throws IOException {
         return files(".md").stream().map(Page::read).toList();
     }
 
-    /** {@return the files whose names end like that, in a fixed order} */
+    /** {@return the files whose paths have this ending, in sorted order} */
     static List<Path> files(String ending) throws IOException {
         List<Path> found = new ArrayList<>();
         Files.walkFileTree(ROOT, new SimpleFileVisitor<>() {
@@ -88,7 +88,7 @@ record Page(Path file, List<Line> prose, List<Block> blocks) {
             }
         }
         if (code != null) {
-            throw new IllegalArgumentException(file + ":" + begin + ": a block of code that does not end");
+            throw new IllegalArgumentException(file + ":" + begin + ": unterminated code block");
         }
         return new Page(ROOT.relativize(file), List.copyOf(prose), List.copyOf(blocks));
     }
@@ -101,7 +101,7 @@ record Page(Path file, List<Line> prose, List<Block> blocks) {
         }
     }
 
-    /** {@return what a link to a place on this page may name, made of its headings as GitHub makes it} */
+    /** {@return the anchors that GitHub derives from this page's headings} */
     Set<String> anchors() {
         Set<String> anchors = new HashSet<>();
         Map<String, Integer> seen = new HashMap<>();
@@ -120,7 +120,7 @@ record Page(Path file, List<Line> prose, List<Block> blocks) {
                 .map(found -> found.group(1).strip());
     }
 
-    /** {@return what its links lead to, each behind the place of the link} */
+    /** {@return the link targets, each with the number of its line} */
     Stream<Line> links() {
         return prose.stream()
                 .flatMap(line -> LINK.matcher(line.text().replaceAll("`[^`]*`", "`"))
@@ -128,7 +128,7 @@ record Page(Path file, List<Line> prose, List<Block> blocks) {
                         .map((MatchResult link) -> new Line(line.number(), link.group(1))));
     }
 
-    /** {@return the last line before a block that is not empty} */
+    /** {@return the last non-blank line before the block} */
     String lineBefore(Block block) {
         return prose.stream()
                 .filter(line -> line.number() < block.number() && !line.text().isBlank())

@@ -17,10 +17,10 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
-/** What the documentation says can be followed: its links lead somewhere, and its code compiles, as it is that of a source. */
+/** Checks that the documentation's links resolve and that its Java snippets occur in compiled sources. */
 class PagesTest {
 
-    /** A line of a page that is wider cannot be read in a diff. */
+    /** The maximum width of a line of prose. Wider lines are hard to read in a diff. */
     private static final int WIDTH_MAX = 120;
 
     private static final Pattern MENTION = Pattern.compile("docs/([\\w/-]+\\.md)(?:}? §(\\d+))?");
@@ -55,7 +55,7 @@ class PagesTest {
     }
 
     @Test
-    void a_page_that_a_source_names_is_there_and_has_that_paragraph() throws IOException {
+    void every_page_and_section_cited_in_a_source_file_exists() throws IOException {
         List<String> broken = new ArrayList<>();
         for (Path source : Page.files(".java")) {
             Matcher mention = MENTION.matcher(Files.readString(source));
@@ -74,11 +74,11 @@ class PagesTest {
     }
 
     /**
-     * A block of Java for users stands in a source that the build compiles, however it is laid out there. Where the block has a line
-     * {@code // …}, the source may have more.
+     * Each Java block in the user documentation must occur in a source file that the build compiles, ignoring layout. A
+     * line {@code // …} in the block matches any omitted code.
      */
     @Test
-    void the_java_on_pages_for_users_is_compiled() throws IOException {
+    void every_java_block_in_the_user_documentation_occurs_in_a_source_file() throws IOException {
         List<String> sources = new ArrayList<>();
         for (Path source : Page.files(".java")) {
             sources.add(flat(Files.readString(source)));
@@ -111,17 +111,17 @@ class PagesTest {
         return true;
     }
 
-    /** {@return what of the code matters to a compiler, and what a line says about itself} */
+    /** {@return the code without whitespace, Javadoc and {@code @Override}; line comments are kept} */
     private static String flat(String code) {
         return code.replaceAll("(?s)/\\*\\*.*?\\*/|@Override|\\s+", "");
     }
 
     /**
-     * A block behind a line that is nothing but a link in bold shows the whole file that the link leads to. What a POM has under {@code
-     * profiles} is for this build, and not for those who copy it.
+     * A block that follows a line with only a bold link must equal the linked file. The {@code profiles} section of a
+     * POM is omitted, because only this build uses it.
      */
     @Test
-    void a_block_that_is_named_as_a_file_is_the_whole_file() throws IOException {
+    void a_block_labelled_with_a_file_equals_that_file() throws IOException {
         List<String> different = new ArrayList<>();
         int files = 0;
         for (Page page : pages) {
@@ -139,11 +139,11 @@ class PagesTest {
             }
         }
         assertThat(different).isEmpty();
-        assertThat(files).as("the pages show files").isPositive();
+        assertThat(files).as("blocks that show a whole file").isPositive();
     }
 
     @Test
-    void a_command_that_a_page_names_is_there() throws IOException {
+    void every_script_that_a_page_mentions_exists() throws IOException {
         List<String> unknown = new ArrayList<>();
         for (Page page : pages) {
             Matcher command = COMMAND.matcher(Files.readString(Page.ROOT.resolve(page.file())));
@@ -157,7 +157,7 @@ class PagesTest {
     }
 
     @Test
-    void a_line_of_prose_fits_into_a_diff() {
+    void no_line_of_prose_exceeds_the_maximum_width() {
         List<String> wide = new ArrayList<>();
         for (Page page : pages) {
             for (Line line : page.prose()) {
@@ -173,9 +173,9 @@ class PagesTest {
         assertThat(wide).isEmpty();
     }
 
-    /** A byte-order mark or the line ends of Windows would be read as text by some of those who show pages. */
+    /** Some renderers would display a byte-order mark or a carriage return as text. */
     @Test
-    void pages_are_plain_text() throws IOException {
+    void pages_have_no_byte_order_mark_or_carriage_return() throws IOException {
         for (Page page : pages) {
             byte[] bytes = Files.readAllBytes(Page.ROOT.resolve(page.file()));
             assertThat(new String(bytes, StandardCharsets.UTF_8)).doesNotContain("\r", "\uFEFF");

@@ -4,7 +4,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 
-/** The tables of a page. */
+/** Reads the tables of a page. */
 final class Tables {
 
     private Tables() {}
@@ -14,7 +14,7 @@ final class Tables {
      *
      * @param page the page
      * @param heading the text of the heading, without its number signs
-     * @return the cells of each row, without the first two lines of a table: its head and the line below
+     * @return the cells of each row, excluding the header row and the separator line
      */
     static List<List<String>> below(Page page, String heading) {
         List<List<String>> rows = new ArrayList<>();

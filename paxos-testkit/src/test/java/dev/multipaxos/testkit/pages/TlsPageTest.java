@@ -32,7 +32,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Does what {@code docs/guide/tls.md} says: runs its commands, and moves a cluster that runs to TLS. */
+/** Follows {@code docs/guide/tls.md}: runs its shell commands, and enables TLS on a running cluster. */
 @Timeout(180)
 class TlsPageTest {
 
@@ -98,7 +98,7 @@ class TlsPageTest {
                         .start());
     }
 
-    /** By every member and by clients. */
+    /** Proposes a command through every member and every given client, and checks the sum. */
     @SafeVarargs
     private void add(PaxosClient<Long, Long>... clients) {
         for (PaxosNode<Long, Long> node : nodes.values()) {
@@ -114,16 +114,16 @@ class TlsPageTest {
         return PaxosClient.builder(Codec.int64(), Codec.int64()).servers(addresses);
     }
 
-    /** What each row of the table quotes stands in a test, as far as there it is one text. */
+    /** Each message that the table quotes must occur in the source of a TLS test. */
     @Test
-    void each_row_of_the_table_is_a_test() throws IOException {
+    void every_message_in_the_handshake_table_is_covered_by_a_test() throws IOException {
         StringBuilder tests = new StringBuilder();
         for (String name : new String[] {"TlsTest", "RenewedCertificatesTest"}) {
             for (Path source : Page.files("/" + name + ".java")) {
                 tests.append(Files.readString(source).replaceAll("\"\\s*\\+\\s*\"", ""));
             }
         }
-        List<String> unknown = Tables.below(Page.read(PAGE), "When there is no connection").stream()
+        List<String> unknown = Tables.below(Page.read(PAGE), "Handshake failures").stream()
                 .flatMap(row -> row.stream().skip(1))
                 .filter(cell -> cell.startsWith("`"))
                 .map(cell -> cell.replace("`", ""))
@@ -133,7 +133,7 @@ class TlsPageTest {
     }
 
     @Test
-    void a_cluster_that_runs_moves_to_tls_member_by_member() {
+    void a_rolling_restart_enables_tls_on_a_running_cluster() {
         for (int id = 1; id <= 3; id++) {
             start(id, NettyTransport.tcp());
         }
@@ -155,7 +155,7 @@ class TlsPageTest {
     }
 
     @Test
-    void members_see_each_others_status_although_the_authorizer_lets_nobody_operate() {
+    void members_read_each_others_status_although_the_authorizer_denies_operate() {
         for (int id = 1; id <= 3; id++) {
             start(id, judging(node(id)));
         }
@@ -168,7 +168,7 @@ class TlsPageTest {
     }
 
     @Test
-    void a_client_may_do_what_the_authorizer_of_the_page_says() {
+    void the_example_authorizer_permits_and_denies_the_documented_actions() {
         for (int id = 1; id <= 3; id++) {
             start(id, judging(node(id)));
         }
@@ -194,7 +194,7 @@ class TlsPageTest {
     }
 
     @Test
-    void a_key_store_that_the_page_makes_is_read() {
+    void a_member_starts_with_the_key_store_created_by_the_documented_commands() {
         Tls tls = Tls.pem(files.resolve("node-1.pem"), files.resolve("node-1.key"), files.resolve("ca.pem"));
         start(1, NettyTransport.tls(tls));
         start(1, NettyTransport.tls(Tls.keyStore(files.resolve("node-1.p12"), "secret")));
