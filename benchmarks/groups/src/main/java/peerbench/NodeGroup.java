@@ -17,7 +17,7 @@ final class NodeGroup implements Groups {
                 .member(place.id(), Membership.of(place.founders()))
                 .storage(FileStorage.at(place.folder()))
                 .transport(NettyTransport.tcp())
-                .retention(Retention.defaults().withUnprovedBytes(0))
+                .retention(Retention.defaults().withUnverifiedSnapshotLogBytes(0))
                 .start();
     }
 

@@ -100,8 +100,37 @@ public record Retention(long snapshotEveryBytes, long keepBytes, long transferBy
      * @param unprovedBytes the size, in bytes, or 0 to trust every snapshot immediately
      * @return the modified copy
      */
-    public Retention withUnprovedBytes(long unprovedBytes) {
+    public Retention withUnverifiedSnapshotLogBytes(long unprovedBytes) {
         return new Retention(snapshotEveryBytes, keepBytes, transferBytesPerSecond, unprovedBytes);
+    }
+
+    /**
+     * Sets the additional bytes of journal that are retained until a snapshot has been restored.
+     *
+     * @param unprovedBytes the new value
+     * @return the modified copy
+     * @deprecated use {@link #withUnverifiedSnapshotLogBytes}
+     */
+    @Deprecated(since = "0.1")
+    @SuppressWarnings("InlineMeSuggester") // The library does not depend on Error Prone's annotations.
+    public Retention withUnprovedBytes(long unprovedBytes) {
+        return withUnverifiedSnapshotLogBytes(unprovedBytes);
+    }
+
+    /** {@return the additional bytes of journal that are retained until a snapshot has been restored} */
+    public long unverifiedSnapshotLogBytes() {
+        return unprovedBytes;
+    }
+
+    /**
+     * {@return the additional bytes of journal that are retained until a snapshot has been restored}
+     *
+     * @deprecated use {@link #unverifiedSnapshotLogBytes}
+     */
+    @Deprecated(since = "0.1")
+    @Override
+    public long unprovedBytes() {
+        return unprovedBytes;
     }
 
     /**

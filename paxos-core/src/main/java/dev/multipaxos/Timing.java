@@ -71,7 +71,7 @@ public record Timing(Duration tick, Duration heartbeat, Duration election, Durat
      * ms and the election timeout 120 ms.
      */
     public static Timing lan() {
-        return defaults().withHeartbeat(Duration.ofMillis(20)).withElection(Duration.ofMillis(120));
+        return defaults().withHeartbeat(Duration.ofMillis(20)).withElectionTimeout(Duration.ofMillis(120));
     }
 
     /**
@@ -100,8 +100,37 @@ public record Timing(Duration tick, Duration heartbeat, Duration election, Durat
      * @param election the timeout
      * @return the modified copy
      */
-    public Timing withElection(Duration election) {
+    public Timing withElectionTimeout(Duration election) {
         return new Timing(tick, heartbeat, election, callDeadline, lease);
+    }
+
+    /**
+     * Sets the election timeout.
+     *
+     * @param election the new value
+     * @return the modified copy
+     * @deprecated use {@link #withElectionTimeout}
+     */
+    @Deprecated(since = "0.1")
+    @SuppressWarnings("InlineMeSuggester") // The library does not depend on Error Prone's annotations.
+    public Timing withElection(Duration election) {
+        return withElectionTimeout(election);
+    }
+
+    /** {@return the election timeout} */
+    public Duration electionTimeout() {
+        return election;
+    }
+
+    /**
+     * {@return the election timeout}
+     *
+     * @deprecated use {@link #electionTimeout}
+     */
+    @Deprecated(since = "0.1")
+    @Override
+    public Duration election() {
+        return election;
     }
 
     /**

@@ -43,7 +43,7 @@ class SettingsTest {
         assertThat(Timing.defaults()
                         .withTick(millis)
                         .withHeartbeat(millis.multipliedBy(2))
-                        .withElection(millis.multipliedBy(3))
+                        .withElectionTimeout(millis.multipliedBy(3))
                         .withCallDeadline(millis.multipliedBy(4))
                         .withLease(millis.multipliedBy(5)))
                 .isEqualTo(new Timing(
@@ -65,7 +65,7 @@ class SettingsTest {
                         .withSnapshotEveryBytes(1)
                         .withKeepBytes(2)
                         .withTransferBytesPerSecond(3)
-                        .withUnprovedBytes(48))
+                        .withUnverifiedSnapshotLogBytes(48))
                 .isEqualTo(new Retention(1, 2, 3, 48))
                 .isEqualTo(new Retention(1, 2, 3));
         List<Member> members = List.of(new Member(1, "a:1"), new Member(2, "b:2"));
@@ -78,7 +78,7 @@ class SettingsTest {
     void an_election_timeout_below_four_heartbeats_is_reported_with_both_values() {
         assertThat(Timing.defaults()
                         .withHeartbeat(Duration.ofMillis(100))
-                        .withElection(Duration.ofMillis(200))
+                        .withElectionTimeout(Duration.ofMillis(200))
                         .problems())
                 .containsExactly("election 200 ms must be at least 4 × heartbeat (100 ms)");
     }
@@ -318,7 +318,7 @@ class SettingsTest {
                         .member(4, Membership.of("1=a:1", "2=b", "3=c:3"))
                         .bind("nowhere")
                         .group(0)
-                        .timing(Timing.defaults().withElection(Duration.ofMillis(60)))
+                        .timing(Timing.defaults().withElectionTimeout(Duration.ofMillis(60)))
                         .limits(Limits.defaults().withAlpha(0))
                         .start())
                 .isInstanceOfSatisfying(

@@ -307,7 +307,6 @@ final class Election {
 
     /**
      * Discards the responses of the member in this seat.
-     * @seeWanted seeTransferBallot
      */
     void forget(int seat) {
         granted &= ~(1L << seat);

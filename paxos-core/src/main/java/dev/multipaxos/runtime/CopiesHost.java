@@ -53,6 +53,6 @@ record CopiesHost(
 
     @Override
     public void differ(String what) {
-        listener.copiesDiffer(what);
+        listener.divergenceDetected(what);
     }
 }

@@ -105,19 +105,20 @@ final class EventLoop implements Job {
         this.time = time;
         this.clock = new TurnClock(time);
         this.lease = lease;
-        this.leadership = new Leadership(settings.node(), parts, clock);
-        this.intake = new Intake(settings, parts, leadership, clock);
+        this.leadership = new Leadership(settings.node(), parts.forLeadership(), clock);
+        this.intake = new Intake(settings, parts.forAdmission(), leadership, clock);
         this.alarm = new ApplyAlarm(settings, parts, intake);
-        this.levels = new LevelWatch(settings.node(), parts, clock);
-        this.members = new MembersWatch(settings, identity, parts, lease, clock);
-        this.changes = new MemberChanges(settings, identity, parts, leadership, intake.disks(), clock);
-        this.silence = new Silence(settings, parts, leadership, clock);
+        this.levels = new LevelWatch(settings.node(), parts.forLevelMonitor(), clock);
+        this.members = new MembersWatch(settings, identity, parts.forMembershipMonitor(), lease, clock);
+        this.changes =
+                new MemberChanges(settings, identity, parts.forMemberChanges(), leadership, intake.disks(), clock);
+        this.silence = new Silence(settings, parts.forIsolation(), leadership, clock);
         this.seedCheck = new SeedCheck(settings, identity, parts.handshake()::instanceId, replica);
         this.frames =
                 new MemberFrames(settings, identity, parts, seedCheck, leadership, intake, changes, silence, clock);
         this.inbox = new Inbox(settings.node(), parts, leadership, intake, frames, changes, clock);
         this.borrower = new Borrower(parts, leadership, clock.nowNanos());
-        this.preference = new Preference(settings, parts, leadership, intake, clock.nowNanos());
+        this.preference = new Preference(settings, parts.forPriority(), leadership, intake, clock.nowNanos());
         this.seeds = new SeedSearch(
                 settings,
                 identity,

@@ -1,9 +1,13 @@
 package dev.multipaxos.runtime;
 
+import dev.multipaxos.runtime.peer.Handshake;
+import dev.multipaxos.runtime.peer.Outbox;
 import dev.multipaxos.wire.Edge;
 import dev.multipaxos.wire.Levels;
 import java.util.List;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Supplier;
 
 /**
  * Tracks the nodes that report a full disk. A membership change does not count on them, because otherwise a node that
@@ -12,6 +16,9 @@ import java.util.TreeMap;
  */
 final class FullDisks {
 
+    /** The collaborators of this class. */
+    record Parts(Outbox outbox, Handshake handshake, Supplier<Set<Integer>> connected) {}
+
     /** The number of repeat intervals after which a report expires. */
     private static final int REPEATS = 4;
 
@@ -19,14 +26,14 @@ final class FullDisks {
     private record Said(String why, long atNanos) {}
 
     private final int self;
-    private final LoopParts parts;
+    private final Parts parts;
     private final TurnClock clock;
     private final long sayNanos;
     private final TreeMap<Integer, Said> said = new TreeMap<>();
     private String own = "";
     private long saidNanos;
 
-    FullDisks(int self, LoopParts parts, TurnClock clock, long sayNanos) {
+    FullDisks(int self, Parts parts, TurnClock clock, long sayNanos) {
         this.self = self;
         this.parts = parts;
         this.clock = clock;

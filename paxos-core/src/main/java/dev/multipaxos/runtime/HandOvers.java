@@ -4,12 +4,18 @@ import dev.multipaxos.core.Input;
 import dev.multipaxos.core.Replica;
 import dev.multipaxos.runtime.calls.Call;
 import dev.multipaxos.runtime.calls.HandOverCall;
+import dev.multipaxos.runtime.loop.Driver;
 import dev.multipaxos.runtime.loop.Ending;
+import dev.multipaxos.runtime.peer.AddressBook;
+import dev.multipaxos.runtime.peer.Handshake;
+import dev.multipaxos.runtime.peer.Outbox;
 import dev.multipaxos.wire.Contact;
 import dev.multipaxos.wire.Edge;
 import dev.multipaxos.wire.Levels;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -17,6 +23,15 @@ import org.jspecify.annotations.Nullable;
  * event loop.
  */
 final class HandOvers {
+
+    /** The collaborators of this class. */
+    record Parts(
+            Replica replica,
+            Driver driver,
+            Outbox outbox,
+            Handshake handshake,
+            AddressBook addresses,
+            Supplier<Set<Integer>> connected) {}
 
     /** A request from the local application. */
     private static final class Wish {
@@ -33,13 +48,13 @@ final class HandOvers {
     private record Asker(int node, int to) {}
 
     private final int self;
-    private final LoopParts parts;
+    private final Parts parts;
     private final Replica replica;
     private final Leadership leadership;
     private final List<Wish> wishes = new ArrayList<>();
     private final List<Asker> askers = new ArrayList<>();
 
-    HandOvers(int self, LoopParts parts, Leadership leadership) {
+    HandOvers(int self, Parts parts, Leadership leadership) {
         this.self = self;
         this.parts = parts;
         this.replica = parts.replica();

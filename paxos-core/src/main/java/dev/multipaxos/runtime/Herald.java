@@ -168,8 +168,8 @@ final class Herald implements NodeListener {
     }
 
     @Override
-    public void copiesDiffer(String what) {
-        tell(to -> to.copiesDiffer(what));
+    public void divergenceDetected(String what) {
+        tell(to -> to.divergenceDetected(what));
     }
 
     /** Delivers this event after all others, and never drops it. */

@@ -1,9 +1,18 @@
 package dev.multipaxos.runtime;
 
+import dev.multipaxos.NodeListener;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.core.Input;
+import dev.multipaxos.core.Replica;
+import dev.multipaxos.runtime.calls.Batcher;
+import dev.multipaxos.runtime.calls.ClientService;
+import dev.multipaxos.runtime.calls.PendingProposals;
+import dev.multipaxos.runtime.execution.Applier;
 import dev.multipaxos.runtime.journal.DiskRoom;
+import dev.multipaxos.runtime.journal.JournalJob;
+import dev.multipaxos.runtime.loop.Driver;
 import dev.multipaxos.runtime.loop.NodeSettings;
+import dev.multipaxos.runtime.snapshot.Snapshots;
 import dev.multipaxos.spi.DiskSpace;
 import org.jspecify.annotations.Nullable;
 
@@ -13,13 +22,27 @@ import org.jspecify.annotations.Nullable;
  */
 final class Intake {
 
+    /** The collaborators of this class. */
+    record Parts(
+            Replica replica,
+            Driver driver,
+            JournalJob storage,
+            Applier apply,
+            Batcher batcher,
+            PendingProposals proposals,
+            ClientService clients,
+            Snapshots snapshots,
+            NodeListener listener,
+            Hosting.@Nullable Host host,
+            FullDisks.Parts disks) {}
+
     /**
      * The number of election timeouts after which a write counts as hung. A leader can continue without its own disk
      * while the other members choose values, but its memory is limited.
      */
     private static final int HANG_ELECTIONS = 8;
 
-    private final LoopParts parts;
+    private final Parts parts;
     private final Leadership leadership;
     private final DiskRoom room;
     private final FullDisks disks;
@@ -31,16 +54,19 @@ final class Intake {
     private boolean mayLead = true;
     private boolean leaving; // a leadership transfer was requested
 
-    Intake(NodeSettings<?, ?> settings, LoopParts parts, Leadership leadership, TurnClock clock) {
+    Intake(NodeSettings<?, ?> settings, Parts parts, Leadership leadership, TurnClock clock) {
         this.parts = parts;
         this.leadership = leadership;
         this.room = new DiskRoom(settings.node(), parts.storage().writer()::space);
         this.disks = new FullDisks(
-                settings.node(), parts, clock, settings.timing().election().toNanos());
+                settings.node(),
+                parts.disks(),
+                clock,
+                settings.timing().electionTimeout().toNanos());
         this.host = parts.host();
         this.self = settings.node();
         this.isWitness = parts.apply().isWitness();
-        this.hangNanos = HANG_ELECTIONS * settings.timing().election().toNanos();
+        this.hangNanos = HANG_ELECTIONS * settings.timing().electionTimeout().toNanos();
         this.backlogBytesMax = settings.limits().inFlightBytes() * 2;
     }
 

@@ -25,7 +25,9 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -218,5 +220,31 @@ final class JoinStart {
                 raw.answers(),
                 new Joining(joining.address(), foundingRecord, contacts, joining.seeds(), joining.zone()),
                 raw.priority());
+    }
+
+    /**
+     * Requests a description of the cluster from the node at an address, regardless of which cluster that node belongs
+     * to.
+     * @param done receives the response, or null if the request failed, on a thread of the transport
+     */
+    static void describe(
+            Transport transport, int group, String address, Consumer<ClientMessage.@Nullable Description> done) {
+        transport.ask(address, greeting(group, 0), question(), new Transport.Answer() {
+            @Override
+            public void answered(Bytes frame) {
+                try {
+                    done.accept(
+                            ClientCodec.decode(frame) instanceof ClientMessage.Description response ? response : null);
+                } catch (WireException e) {
+                    failed(String.valueOf(e.getMessage()));
+                }
+            }
+
+            @Override
+            public void failed(String why) {
+                LOG.debug("the request for the members at {} failed: {}", address, why);
+                done.accept(null);
+            }
+        });
     }
 }

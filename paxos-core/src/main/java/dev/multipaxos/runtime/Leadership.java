@@ -1,12 +1,19 @@
 package dev.multipaxos.runtime;
 
+import dev.multipaxos.NodeListener;
 import dev.multipaxos.NodeStatus.Role;
 import dev.multipaxos.core.Ballot;
 import dev.multipaxos.core.Replica;
+import dev.multipaxos.runtime.calls.Batcher;
+import dev.multipaxos.runtime.calls.ClientService;
 import dev.multipaxos.runtime.calls.Forwarded;
+import dev.multipaxos.runtime.calls.Forwarder;
 import dev.multipaxos.runtime.calls.PendingProposals;
+import dev.multipaxos.runtime.calls.PendingReads;
 import dev.multipaxos.runtime.calls.ProposeCall;
+import dev.multipaxos.runtime.loop.Meters;
 import dev.multipaxos.runtime.loop.NodeLog;
+import dev.multipaxos.runtime.peer.Raising;
 import dev.multipaxos.wire.Command;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -16,6 +23,20 @@ import org.slf4j.Logger;
  * leader changes. Owned by the event loop.
  */
 final class Leadership implements PendingProposals.Target {
+
+    /** The collaborators of this class. */
+    record Parts(
+            Replica replica,
+            Batcher batcher,
+            Forwarder forwarder,
+            PendingProposals proposals,
+            PendingReads reads,
+            ClientService clients,
+            Raising raising,
+            NodeListener listener,
+            Meters meters,
+            HandOvers.Parts transfers) {}
+
     private static final Logger LOG = NodeLog.of(Leadership.class);
 
     /** A duration that exceeds every retry interval. */
@@ -42,7 +63,7 @@ final class Leadership implements PendingProposals.Target {
     }
 
     private final int self;
-    private final LoopParts parts;
+    private final Parts parts;
     private final Replica replica;
     private final TurnClock clock;
     private final Forwarded forwarded = new Forwarded();
@@ -52,13 +73,13 @@ final class Leadership implements PendingProposals.Target {
     private volatile View view;
     private final HandOvers handOvers;
 
-    Leadership(int self, LoopParts parts, TurnClock clock) {
+    Leadership(int self, Parts parts, TurnClock clock) {
         this.self = self;
         this.parts = parts;
         this.replica = parts.replica();
         this.clock = clock;
         this.view = View.of(replica);
-        this.handOvers = new HandOvers(self, parts, this);
+        this.handOvers = new HandOvers(self, parts.transfers(), this);
     }
 
     HandOvers handOvers() {

@@ -1,20 +1,38 @@
 package dev.multipaxos.runtime;
 
+import dev.multipaxos.NodeListener;
 import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.runtime.calls.Batcher;
+import dev.multipaxos.runtime.execution.AgreedLevels;
+import dev.multipaxos.runtime.journal.JournalJob;
+import dev.multipaxos.runtime.loop.Driver;
 import dev.multipaxos.runtime.loop.NodeLog;
+import dev.multipaxos.runtime.peer.Handshake;
+import dev.multipaxos.runtime.peer.Raising;
 import dev.multipaxos.wire.Levels;
 import org.slf4j.Logger;
 
 /** Enforces the cluster's feature levels, as recorded in the log, on peers and storage. Owned by the event loop. */
 final class LevelWatch {
+
+    /** The collaborators of this class. */
+    record Parts(
+            Driver driver,
+            JournalJob storage,
+            Handshake handshake,
+            Batcher batcher,
+            AgreedLevels levels,
+            Raising raising,
+            NodeListener listener) {}
+
     private static final Logger LOG = NodeLog.of(LevelWatch.class);
 
     private final int self;
-    private final LoopParts parts;
+    private final Parts parts;
     private final TurnClock clock;
     private Levels levels = Levels.NONE; // the agreed levels that were last enforced
 
-    LevelWatch(int self, LoopParts parts, TurnClock clock) {
+    LevelWatch(int self, Parts parts, TurnClock clock) {
         this.self = self;
         this.parts = parts;
         this.clock = clock;
@@ -45,14 +63,14 @@ final class LevelWatch {
         Bytes batch = parts.raising().next();
         Levels raised = Levels.raisedBy(batch);
         if (raised != null) {
-            requireOfStorage(parts, raised);
+            requireOfStorage(parts.storage(), parts.levels(), raised);
             parts.batcher().proposeNow(parts.driver(), batch, clock.nowNanos());
         }
         return raised != null;
     }
 
     /** Called before a vote for higher levels is written, so that an older version refuses a storage it cannot read. */
-    static void requireOfStorage(LoopParts parts, Levels raised) {
-        parts.storage().require(parts.levels().now().raisedTo(raised));
+    static void requireOfStorage(JournalJob storage, AgreedLevels levels, Levels raised) {
+        storage.require(levels.now().raisedTo(raised));
     }
 }

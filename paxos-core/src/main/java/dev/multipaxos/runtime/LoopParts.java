@@ -59,4 +59,54 @@ record LoopParts(
     Replica replica() {
         return driver.replica();
     }
+
+    Leadership.Parts forLeadership() {
+        return new Leadership.Parts(
+                replica(),
+                batcher,
+                forwarder,
+                proposals,
+                reads,
+                clients,
+                raising,
+                listener,
+                meters,
+                new HandOvers.Parts(replica(), driver, outbox, handshake, addresses, connected));
+    }
+
+    Intake.Parts forAdmission() {
+        return new Intake.Parts(
+                replica(),
+                driver,
+                storage,
+                apply,
+                batcher,
+                proposals,
+                clients,
+                snapshots,
+                listener,
+                host,
+                new FullDisks.Parts(outbox, handshake, connected));
+    }
+
+    Preference.Parts forPriority() {
+        return new Preference.Parts(replica(), addresses);
+    }
+
+    LevelWatch.Parts forLevelMonitor() {
+        return new LevelWatch.Parts(driver, storage, handshake, batcher, levels, raising, listener);
+    }
+
+    MemberChanges.Parts forMemberChanges() {
+        return new MemberChanges.Parts(
+                replica(), driver, storage, outbox, handshake, addresses, connected, announcedStorage, clients, levels);
+    }
+
+    MembersWatch.Parts forMembershipMonitor() {
+        return new MembersWatch.Parts(replica(), storage, handshake, addresses, connected, levels, raising, listener);
+    }
+
+    Silence.Parts forIsolation() {
+        return new Silence.Parts(addresses, connected);
+    }
 }

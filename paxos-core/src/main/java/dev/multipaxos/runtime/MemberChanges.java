@@ -9,9 +9,16 @@ import dev.multipaxos.core.Replica;
 import dev.multipaxos.core.Value;
 import dev.multipaxos.core.Voter;
 import dev.multipaxos.runtime.calls.ChangeCall;
+import dev.multipaxos.runtime.calls.ClientService;
 import dev.multipaxos.runtime.calls.MemberDesk;
+import dev.multipaxos.runtime.execution.AgreedLevels;
+import dev.multipaxos.runtime.journal.JournalJob;
+import dev.multipaxos.runtime.loop.Driver;
 import dev.multipaxos.runtime.loop.NodeSettings;
+import dev.multipaxos.runtime.peer.AddressBook;
+import dev.multipaxos.runtime.peer.Handshake;
 import dev.multipaxos.runtime.peer.NodeIdentity;
+import dev.multipaxos.runtime.peer.Outbox;
 import dev.multipaxos.wire.ClientMessage;
 import dev.multipaxos.wire.Contact;
 import dev.multipaxos.wire.Edge;
@@ -26,6 +33,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.IntToLongFunction;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -36,13 +45,26 @@ import org.jspecify.annotations.Nullable;
  */
 final class MemberChanges implements MemberDesk {
 
+    /** The collaborators of this class. */
+    record Parts(
+            Replica replica,
+            Driver driver,
+            JournalJob storage,
+            Outbox outbox,
+            Handshake handshake,
+            AddressBook addresses,
+            Supplier<Set<Integer>> connected,
+            IntToLongFunction announcedStorage,
+            ClientService clients,
+            AgreedLevels levels) {}
+
     private static final long ASK_NANOS = 100_000_000;
     /** A request that is not repeated within this time is dropped. */
     private static final long FORGET_NANOS = 2_000_000_000;
 
     private final NodeSettings<?, ?> settings;
     private final NodeIdentity identity;
-    private final LoopParts parts;
+    private final Parts parts;
     private final Replica replica;
     private final Leadership leadership;
     private final FullDisks disks;
@@ -55,7 +77,7 @@ final class MemberChanges implements MemberDesk {
     MemberChanges(
             NodeSettings<?, ?> settings,
             NodeIdentity identity,
-            LoopParts parts,
+            Parts parts,
             Leadership leadership,
             FullDisks disks,
             TurnClock clock) {
@@ -327,7 +349,7 @@ final class MemberChanges implements MemberDesk {
             }
         }
         parts.handshake().require(needed);
-        LevelWatch.requireOfStorage(parts, needed);
+        LevelWatch.requireOfStorage(parts.storage(), parts.levels(), needed);
         parts.driver()
                 .handle(new Input.Change(
                         new Value.Reconfigure(wish.change(), register.version(), next), disks.nodes()));

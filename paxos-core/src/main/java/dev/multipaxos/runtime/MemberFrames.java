@@ -173,7 +173,7 @@ final class MemberFrames implements PeerFrames {
             return false;
         }
         parts.handshake().require(raised);
-        LevelWatch.requireOfStorage(parts, raised);
+        LevelWatch.requireOfStorage(parts.storage(), parts.levels(), raised);
         return true;
     }
 

@@ -1,27 +1,46 @@
 package dev.multipaxos.runtime;
 
+import dev.multipaxos.NodeListener;
 import dev.multipaxos.PaxosException.StorageRefused;
 import dev.multipaxos.PaxosException.StorageRefused.Reason;
 import dev.multipaxos.core.Configuration;
 import dev.multipaxos.core.Register;
 import dev.multipaxos.core.Replica;
+import dev.multipaxos.runtime.execution.AgreedLevels;
+import dev.multipaxos.runtime.journal.JournalJob;
 import dev.multipaxos.runtime.loop.LeaseClock;
 import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.runtime.loop.NodeSettings;
+import dev.multipaxos.runtime.peer.AddressBook;
 import dev.multipaxos.runtime.peer.FoundingWait;
+import dev.multipaxos.runtime.peer.Handshake;
 import dev.multipaxos.runtime.peer.NodeIdentity;
+import dev.multipaxos.runtime.peer.Raising;
 import dev.multipaxos.wire.Contacts;
 import dev.multipaxos.wire.Levels;
 import java.util.Set;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 
 /** Updates the rest of the node when the log changes the membership. Owned by the event loop. */
 final class MembersWatch {
+
+    /** The collaborators of this class. */
+    record Parts(
+            Replica replica,
+            JournalJob storage,
+            Handshake handshake,
+            AddressBook addresses,
+            Supplier<Set<Integer>> connected,
+            AgreedLevels levels,
+            Raising raising,
+            NodeListener listener) {}
+
     private static final Logger LOG = NodeLog.of(MembersWatch.class);
 
     private final NodeSettings<?, ?> settings;
     private final NodeIdentity identity;
-    private final LoopParts parts;
+    private final Parts parts;
     private final Replica replica;
     private final LeaseClock lease;
     private final TurnClock clock;
@@ -30,8 +49,7 @@ final class MembersWatch {
     private boolean removed;
     private long removedNanos;
 
-    MembersWatch(
-            NodeSettings<?, ?> settings, NodeIdentity identity, LoopParts parts, LeaseClock lease, TurnClock clock) {
+    MembersWatch(NodeSettings<?, ?> settings, NodeIdentity identity, Parts parts, LeaseClock lease, TurnClock clock) {
         this.settings = settings;
         this.identity = identity;
         this.parts = parts;
@@ -54,14 +72,14 @@ final class MembersWatch {
             tell(register, isChange);
         }
         if (parts.addresses().takeMoved()) {
-            LevelWatch.requireOfStorage(parts, Levels.MEMBERS);
+            LevelWatch.requireOfStorage(parts.storage(), parts.levels(), Levels.MEMBERS);
             noteContacts();
         }
         // A removed leader stops after a delay, so that its followers learn that the change is settled and elect a new
         // leader.
         if (removed
                 && clock.nowNanos() - removedNanos
-                        >= settings.timing().election().toNanos()) {
+                        >= settings.timing().electionTimeout().toNanos()) {
             throw FoundingWait.removed(settings.node(), "");
         }
     }

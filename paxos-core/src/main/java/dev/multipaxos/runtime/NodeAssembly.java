@@ -162,7 +162,7 @@ final class NodeAssembly {
                 mailbox::poke,
                 onLoop(settings),
                 new Host(),
-                new DiskPace(time, settings.timing().election().toNanos() / 2),
+                new DiskPace(time, settings.timing().electionTimeout().toNanos() / 2),
                 hosting == null ? meters : hosting.host().forces());
         handshake = new Handshake(identity, members, execution.identity()::instanceId);
         addresses = addresses(recovered, members);
@@ -214,7 +214,7 @@ final class NodeAssembly {
     }
 
     private long retryNanos() {
-        return settings.timing().election().toNanos() * 2;
+        return settings.timing().electionTimeout().toNanos() * 2;
     }
 
     private long heartbeatNanos() {

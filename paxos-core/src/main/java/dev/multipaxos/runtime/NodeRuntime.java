@@ -526,8 +526,8 @@ public final class NodeRuntime<C, R> {
         }
         Room own = new Room(1, 0); // a separate budget, so that pending calls cannot block the transfer
         own.enter(1, 0);
-        long patience =
-                Math.min(HAND_OVER_NANOS, 2 * settings.timing().election().toNanos());
+        long patience = Math.min(
+                HAND_OVER_NANOS, 2 * settings.timing().electionTimeout().toNanos());
         HandOverCall call = new HandOverCall(own, 0, time.nanoTime() + patience);
         CompletableFuture<Integer> another = call.future();
         if (!assembly.mailbox().add(call)) {

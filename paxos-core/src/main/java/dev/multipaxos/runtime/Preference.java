@@ -3,6 +3,7 @@ package dev.multipaxos.runtime;
 import dev.multipaxos.core.Replica;
 import dev.multipaxos.retry.Backoff;
 import dev.multipaxos.runtime.loop.NodeSettings;
+import dev.multipaxos.runtime.peer.AddressBook;
 import dev.multipaxos.wire.Contact;
 
 /**
@@ -10,6 +11,9 @@ import dev.multipaxos.wire.Contact;
  * for some time. The node makes the request itself because only it knows whether it can lead. Owned by the event loop.
  */
 final class Preference {
+
+    /** The collaborators of this class. */
+    record Parts(Replica replica, AddressBook addresses) {}
 
     /** The node must have been able to lead for this many election timeouts before it asks. */
     private static final int ELECTIONS = 8;
@@ -21,7 +25,7 @@ final class Preference {
     private final int priority;
     private final int lagMax;
     private final long patienceNanos;
-    private final LoopParts parts;
+    private final Parts parts;
     private final Replica replica;
     private final Leadership leadership;
     private final Intake intake;
@@ -29,11 +33,11 @@ final class Preference {
     private int leader; // the leader to which the requests were sent
     private int questions; // the number of consecutive requests to that leader
 
-    Preference(NodeSettings<?, ?> settings, LoopParts parts, Leadership leadership, Intake intake, long nowNanos) {
+    Preference(NodeSettings<?, ?> settings, Parts parts, Leadership leadership, Intake intake, long nowNanos) {
         this.self = settings.node();
         this.priority = settings.priority();
         this.lagMax = settings.limits().alpha() / 2;
-        this.patienceNanos = ELECTIONS * settings.timing().election().toNanos();
+        this.patienceNanos = ELECTIONS * settings.timing().electionTimeout().toNanos();
         this.parts = parts;
         this.replica = parts.replica();
         this.leadership = leadership;

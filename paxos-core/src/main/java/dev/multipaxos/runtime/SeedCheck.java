@@ -114,7 +114,7 @@ final class SeedCheck {
     }
 
     private void ask(String seed) {
-        SeedSearch.describe(settings.transport(), identity.group(), seed, response -> {
+        JoinStart.describe(settings.transport(), identity.group(), seed, response -> {
             if (response != null) {
                 judge(seed, response);
             }

@@ -1,26 +1,19 @@
 package dev.multipaxos.runtime;
 
-import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.runtime.loop.Mailbox;
-import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.runtime.loop.NodeSettings;
 import dev.multipaxos.runtime.peer.Address;
 import dev.multipaxos.runtime.peer.NodeIdentity;
+import dev.multipaxos.runtime.peer.PeerEvents;
 import dev.multipaxos.runtime.peer.PeerGate;
 import dev.multipaxos.spi.Transport;
-import dev.multipaxos.wire.ClientCodec;
-import dev.multipaxos.wire.ClientMessage;
 import dev.multipaxos.wire.Contact;
 import dev.multipaxos.wire.FoundingRecordCodec;
 import dev.multipaxos.wire.InstanceId;
-import dev.multipaxos.wire.WireException;
 import java.util.List;
 import java.util.Set;
-import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
-import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
 
 /**
  * Queries the node's configured addresses for the members while some are unreachable, because all members may have
@@ -28,14 +21,13 @@ import org.slf4j.Logger;
  * loop.
  */
 final class SeedSearch {
-    private static final Logger LOG = NodeLog.of(SeedSearch.class);
 
     private static final long ASK_NANOS = 2_000_000_000;
 
     private final NodeIdentity identity;
     private final LongSupplier instanceId;
     private final Transport transport;
-    private final Mailbox<Inbox> mailbox;
+    private final Mailbox<? extends PeerEvents> mailbox;
     private final List<String> seeds;
     private long askedNanos;
     private int turn;
@@ -47,7 +39,7 @@ final class SeedSearch {
             NodeIdentity identity,
             LongSupplier instanceId,
             List<Contact> contacts,
-            Mailbox<Inbox> mailbox,
+            Mailbox<? extends PeerEvents> mailbox,
             long nowNanos) {
         this.identity = identity;
         this.instanceId = instanceId;
@@ -81,39 +73,13 @@ final class SeedSearch {
         askedNanos = nowNanos;
         turn = (turn + 1) % seeds.size();
         String seed = seeds.get(turn);
-        describe(transport, identity.group(), seed, response -> {
+        JoinStart.describe(transport, identity.group(), seed, response -> {
             if (response != null
                     && FoundingRecordCodec.clusterId(response.foundingRecord()) == identity.cluster()
                     && !InstanceId.differ(response.instanceId(), instanceId.getAsLong())) {
                 mailbox.add(new PeerGate.Described(response.contacts()));
             } else {
                 inVain = true;
-            }
-        });
-    }
-
-    /**
-     * Requests a description of the cluster from the node at an address, regardless of which cluster that node belongs
-     * to.
-     * @param done receives the response, or null if the request failed, on a thread of the transport
-     */
-    static void describe(
-            Transport transport, int group, String address, Consumer<ClientMessage.@Nullable Description> done) {
-        transport.ask(address, JoinStart.greeting(group, 0), JoinStart.question(), new Transport.Answer() {
-            @Override
-            public void answered(Bytes frame) {
-                try {
-                    done.accept(
-                            ClientCodec.decode(frame) instanceof ClientMessage.Description response ? response : null);
-                } catch (WireException e) {
-                    failed(String.valueOf(e.getMessage()));
-                }
-            }
-
-            @Override
-            public void failed(String why) {
-                LOG.debug("the request for the members at {} failed: {}", address, why);
-                done.accept(null);
             }
         });
     }

@@ -1,6 +1,9 @@
 package dev.multipaxos.runtime;
 
 import dev.multipaxos.runtime.loop.NodeSettings;
+import dev.multipaxos.runtime.peer.AddressBook;
+import java.util.Set;
+import java.util.function.Supplier;
 
 /**
  * Reconnects when this node receives no messages although peers are connected. The node may have been removed while it
@@ -8,19 +11,22 @@ import dev.multipaxos.runtime.loop.NodeSettings;
  */
 final class Silence {
 
+    /** The collaborators of this class. */
+    record Parts(AddressBook addresses, Supplier<Set<Integer>> connected) {}
+
     private static final int ELECTIONS = 4;
 
-    private final LoopParts parts;
+    private final Parts parts;
     private final Leadership leadership;
     private final TurnClock clock;
     private final long patienceNanos;
     private long heardNanos;
 
-    Silence(NodeSettings<?, ?> settings, LoopParts parts, Leadership leadership, TurnClock clock) {
+    Silence(NodeSettings<?, ?> settings, Parts parts, Leadership leadership, TurnClock clock) {
         this.parts = parts;
         this.leadership = leadership;
         this.clock = clock;
-        this.patienceNanos = ELECTIONS * settings.timing().election().toNanos();
+        this.patienceNanos = ELECTIONS * settings.timing().electionTimeout().toNanos();
         this.heardNanos = clock.nowNanos();
     }
 

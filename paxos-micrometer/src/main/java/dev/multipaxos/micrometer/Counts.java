@@ -26,7 +26,8 @@ final class Counts implements NodeMeter {
     private final Timer apply;
     private final DistributionSummary batchCommands;
     private final DistributionSummary batchBytes;
-    private final Timer force;
+    private final Timer fsync;
+    private final Timer deprecatedFsync;
     private final Timer snapshot;
     private final DistributionSummary snapshotBytes;
     private final Counter leaderChanges;
@@ -47,7 +48,8 @@ final class Counts implements NodeMeter {
         this.apply = series.timer("paxos.apply", "Time to apply the commands of a slot", Tags.empty());
         this.batchCommands = series.sizes("paxos.batch.commands", null, "Number of commands per slot");
         this.batchBytes = series.sizes("paxos.batch.size", "bytes", "Total size of the commands per slot");
-        this.force = series.timer("paxos.force", "Latency of journal fsync calls", Tags.empty());
+        this.fsync = series.timer("paxos.journal.fsync", "Latency of journal fsync calls", Tags.empty());
+        this.deprecatedFsync = series.timer("paxos.force", "Deprecated name of paxos.journal.fsync", Tags.empty());
         this.snapshot = series.timer("paxos.snapshot", "Time to write a snapshot", Tags.empty());
         this.snapshotBytes = series.sizes("paxos.snapshot.size", "bytes", "Size of the snapshots written");
         this.leaderChanges = series.counter(
@@ -106,7 +108,8 @@ final class Counts implements NodeMeter {
 
     @Override
     public void journalForced(long nanos) {
-        force.record(nanos, TimeUnit.NANOSECONDS);
+        fsync.record(nanos, TimeUnit.NANOSECONDS);
+        deprecatedFsync.record(nanos, TimeUnit.NANOSECONDS);
     }
 
     @Override

@@ -155,9 +155,15 @@ final class Looks {
     private void disk() {
         for (DiskSpace.Level level : DiskSpace.Level.values()) {
             gauge(
-                    "paxos.disk.room",
+                    "paxos.disk.space.level",
                     null,
                     "1 for the current level of free disk space",
+                    Tags.of("level", Series.word(level)),
+                    s -> is(s.storage().disk().level() == level));
+            gauge(
+                    "paxos.disk.room",
+                    null,
+                    "Deprecated name of paxos.disk.space.level",
                     Tags.of("level", Series.word(level)),
                     s -> is(s.storage().disk().level() == level));
         }
@@ -194,9 +200,14 @@ final class Looks {
 
     private void load() {
         gauge(
-                "paxos.calls.waiting",
+                "paxos.calls.pending",
                 null,
                 "Number of pending requests on this node, including those of remote clients",
+                s -> s.load().pendingCalls());
+        gauge(
+                "paxos.calls.waiting",
+                null,
+                "Deprecated name of paxos.calls.pending",
                 s -> s.load().pendingCalls());
         gauge(
                 "paxos.calls.max",

@@ -82,7 +82,7 @@ groups:
           summary: "{{ $labels.job }}: the leader has changed repeatedly in the last hour"
 
       - alert: PaxosSlowDisk
-        expr: histogram_quantile(0.99, sum by (job, group, member, le) (rate(paxos_force_seconds_bucket[5m]))) > 0.1
+        expr: histogram_quantile(0.99, sum by (job, group, member, le) (rate(paxos_journal_fsync_seconds_bucket[5m]))) > 0.1
         for: 10m
         labels:
           severity: warning

@@ -96,7 +96,7 @@ final class CopiedFile {
     }
 
     /** Replaces the file. If the disk is full, the space comes from the reserve. */
-    void write(ByteBuffer payload, @Nullable Reserve reserve) throws IOException {
+    void write(ByteBuffer payload, @Nullable SpareSpace reserve) throws IOException {
         ByteBuffer pages = encode(payload);
         String temporary = name + TEMPORARY;
         if (reserve == null) {

@@ -25,15 +25,12 @@ final class FileKeys {
         this.isEnabled = isEnabled;
     }
 
-    void add(Segment segment) {
-        SegmentKeys keys = segment.header.keys();
-        put(
-                segment.name,
-                keys.copiedUpTo() == 0 ? List.of(id(keys.own())) : List.of(id(keys.copied()), id(keys.own())));
+    void addSegment(String file, SegmentKeys keys) {
+        put(file, keys.copiedUpTo() == 0 ? List.of(id(keys.own())) : List.of(id(keys.copied()), id(keys.own())));
     }
 
-    void add(SnapshotName snapshot, @Nullable Encryption how) {
-        put(snapshot.unfinishedFile(), List.of(id(how)));
+    void addSnapshot(String file, @Nullable Encryption how) {
+        put(file, List.of(id(how)));
     }
 
     private void put(String file, List<String> ids) {

@@ -102,7 +102,7 @@ final class FileSnapshots implements SnapshotStore {
     /** {@return the layout of a file that is yet to be written} */
     SnapshotLayout newLayout(SnapshotName name) {
         Encryption how = keys.begin();
-        keys.files().add(name, how);
+        keys.files().addSnapshot(name.unfinishedFile(), how);
         return new SnapshotLayout(cluster, name, keys, how);
     }
 

@@ -44,7 +44,7 @@ public final class FileStorage implements DurableStorage {
     public static final int SEGMENT_BYTES_DEFAULT = 64 * 1024 * 1024;
 
     /** The smallest size of a segment, 16 KiB, of which the header takes half. */
-    public static final int SEGMENT_BYTES_MIN = 16 * 1024;
+    public static final int SEGMENT_BYTES_MIN = Segment.BYTES_MIN;
 
     /** The largest segment, 1 GiB. */
     public static final int SEGMENT_BYTES_MAX = 1024 * 1024 * 1024;
@@ -53,7 +53,7 @@ public final class FileStorage implements DurableStorage {
      * The largest size of a record's head and body, 512 MiB. A record that exceeds the segment size gets a segment of
      * its own.
      */
-    public static final int RECORD_BYTES_MAX = 512 * 1024 * 1024;
+    public static final int RECORD_BYTES_MAX = RecordLayout.RECORD_BYTES_MAX;
 
     private static final Logger LOG = LoggerFactory.getLogger(FileStorage.class);
     private static final String LOCK = "LOCK";
@@ -307,7 +307,7 @@ public final class FileStorage implements DurableStorage {
         try {
             JournalRecovery recovery = new JournalRecovery(opened, index, visitor);
             Journal.End end = recovery.run();
-            index.segments().forEach(keys.files()::add);
+            index.segments().forEach(segment -> keys.files().addSegment(segment.name, segment.header.keys()));
             pastCache = recovery.readPastCache();
             gauge.measure();
             Spares made = new Spares(

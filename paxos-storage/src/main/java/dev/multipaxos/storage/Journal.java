@@ -55,7 +55,7 @@ final class Journal {
         this.chain = new Chain(directory.owner().cluster(), directory.owner().storageId());
         this.batch = new Batch(found.marks(), directory.manifest().bootCount(), new ContentCipher(directory.keyring()));
         this.segment = found.segment();
-        if (!directory.keyring().mayWriteTo(segment.header)) {
+        if (!directory.keyring().mayWriteTo(segment.header.keys())) {
             throw new IllegalStateException(
                     segment.name + " has the key of an earlier run, which must not be used again");
         }
@@ -198,7 +198,7 @@ final class Journal {
         keysAsked = false;
         unmarked = false; // The segment header is a sync mark.
         index.add(segment);
-        directory.keyring().files().add(segment);
+        directory.keyring().files().addSegment(segment.name, segment.header.keys());
         measure();
     }
 

@@ -330,7 +330,7 @@ final class JournalRecovery {
             LOG.info("{}: truncated {} bytes at {}: an unfinished write", scan.path(), dataEnd - end, end);
         } else if (!records
                 && !damaged
-                && directory.keyring().mayGoOnIn(segment.header)
+                && directory.keyring().mayGoOnIn(segment.header.keys())
                 && isUnused(segment, end, limit)) {
             for (long at = from; at < end; ) {
                 at = replayBatch(scan, at, end);

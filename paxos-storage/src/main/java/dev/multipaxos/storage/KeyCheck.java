@@ -67,7 +67,7 @@ final class KeyCheck {
         }
         Encryption how = layout.encryption();
         checkEncrypted(how != null, snapshot.file());
-        keys.files().add(snapshot, how);
+        keys.files().addSnapshot(snapshot.unfinishedFile(), how);
         if (how != null && isRead) {
             check(how, snapshot.file());
         }

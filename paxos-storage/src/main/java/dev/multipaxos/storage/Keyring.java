@@ -261,16 +261,16 @@ final class Keyring {
      * {@return whether this run may write records to a segment} It may if the segment is not encrypted, or if this run
      * created it.
      */
-    boolean mayWriteTo(SegmentHeader header) {
-        Encryption own = header.keys().own();
+    boolean mayWriteTo(SegmentKeys keys) {
+        Encryption own = keys.own();
         return own == null || own.equals(segment);
     }
 
     /**
      * {@return whether a start may continue in a segment} It may not if new files are encrypted and the segment is not.
      */
-    boolean mayGoOnIn(SegmentHeader header) {
-        return mayWriteTo(header) && (current == null || header.keys().own() != null);
+    boolean mayGoOnIn(SegmentKeys keys) {
+        return mayWriteTo(keys) && (current == null || keys.own() != null);
     }
 
     /**

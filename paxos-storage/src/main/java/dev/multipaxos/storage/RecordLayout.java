@@ -13,6 +13,10 @@ package dev.multipaxos.storage;
  * </pre>
  */
 final class RecordLayout {
+
+    /** The maximum size of a record's head and body. */
+    static final int RECORD_BYTES_MAX = 512 * 1024 * 1024;
+
     static final byte FORMAT_VERSION = 1;
 
     static final int LENGTH = 0;
@@ -65,9 +69,8 @@ final class RecordLayout {
             throw new IllegalArgumentException("group " + group + " must be positive, kind " + kind
                     + " from 1 to 255, slots " + slotFrom + " to " + slotTo + " ascending and positive or both 0");
         }
-        if (bytes > FileStorage.RECORD_BYTES_MAX) {
-            throw new IllegalArgumentException(
-                    "a record of " + bytes + " bytes is larger than " + FileStorage.RECORD_BYTES_MAX);
+        if (bytes > RECORD_BYTES_MAX) {
+            throw new IllegalArgumentException("a record of " + bytes + " bytes is larger than " + RECORD_BYTES_MAX);
         }
     }
 

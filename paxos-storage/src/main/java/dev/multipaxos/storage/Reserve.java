@@ -15,7 +15,7 @@ import org.slf4j.LoggerFactory;
  * <p>A full-size reserve has the size of a segment plus {@link #SMALL_BYTES}. Writing that much would delay startup, so
  * startup creates a minimal reserve, and {@link Spares} extends it to full size when the journal grows. Thread-safe.
  */
-final class Reserve {
+final class Reserve implements SpareSpace {
     static final String FILE = "RESERVE";
 
     /** The space needed to replace the small metadata files, with a margin. */
@@ -142,7 +142,7 @@ final class Reserve {
      */
     synchronized @Nullable DiskFile become(String name, int bytesMin) throws IOException {
         long bytes = Math.min(segmentBytes, size - lackingBytes(manifestBytes()));
-        if (bytes < Math.max(bytesMin, FileStorage.SEGMENT_BYTES_MIN)) {
+        if (bytes < Math.max(bytesMin, Segment.BYTES_MIN)) {
             return null;
         }
         LOG.warn("{}: the disk is full: the reserve becomes the next segment of the journal", disk.describe(FILE));
@@ -162,18 +162,14 @@ final class Reserve {
         }
     }
 
-    /** Writes a small file. */
-    interface SmallWrite {
-        void run() throws IOException;
-    }
-
     /**
      * Runs the write of a small file, with space from the reserve if the disk is full. Another program can take the
      * released space first. Then the write is retried with twice as much, until the reserve is used up.
      *
      * @param write must be safe to repeat after a failure
      */
-    void withRoomFor(int bytes, SmallWrite write) throws IOException {
+    @Override
+    public void withRoomFor(int bytes, SmallWrite write) throws IOException {
         for (long room = bytes; ; room *= 2) {
             makeRoom(room);
             try {

@@ -5,6 +5,10 @@ import java.util.regex.Pattern;
 
 /** One file of the journal. */
 final class Segment {
+
+    /** The minimum size of a segment file. */
+    static final int BYTES_MIN = 16 * 1024;
+
     private static final String PREFIX = "journal-";
     private static final String SUFFIX = ".log";
     private static final Pattern NAME = Pattern.compile(PREFIX + "[0-9a-f]{16}" + Pattern.quote(SUFFIX));

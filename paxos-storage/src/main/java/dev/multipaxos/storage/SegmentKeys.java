@@ -26,12 +26,12 @@ record SegmentKeys(
         return own == null ? NONE : new SegmentKeys(0, null, own);
     }
 
-    /** {@return the parameters of a segment that begins with a copy of an offset range of another segment} */
-    static SegmentKeys behind(SegmentKeys other, long from, long to, @Nullable Encryption own) {
+    /** {@return the parameters of a segment that has a copy of an offset range of another one at {@code start}} */
+    static SegmentKeys behind(SegmentKeys other, long from, long to, int start, @Nullable Encryption own) {
         // The range has one key, because a sync mark covers the records that the other segment has copied.
         Encryption copied = to > from ? other.at(from) : null;
         boolean alike = to == from || (copied == null && own == null);
-        return alike ? of(own) : new SegmentKeys((int) (SegmentHeader.BYTES + to - from), copied, own);
+        return alike ? of(own) : new SegmentKeys((int) (start + to - from), copied, own);
     }
 
     /** {@return the parameters of the record at a file offset; null if it is not encrypted} */

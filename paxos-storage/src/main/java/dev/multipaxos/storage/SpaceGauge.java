@@ -104,7 +104,7 @@ final class SpaceGauge {
                 Code.IO_FAILED,
                 path() + ": the volume has " + volume + " bytes, and segments of " + segment + " bytes need "
                         + (long) VOLUME_SEGMENTS_MIN * segment + ". Use a larger volume"
-                        + (fitting < FileStorage.SEGMENT_BYTES_MIN
+                        + (fitting < Segment.BYTES_MIN
                                 ? "."
                                 : ", or segments of at most " + fitting + " bytes (FileStorage.withSegmentBytes)."),
                 null);

@@ -80,7 +80,11 @@ final class TailCopy {
                     firstBatch,
                     false,
                     SegmentKeys.behind(
-                            old.header.keys(), from, to, directory.keyring().beginSegment()));
+                            old.header.keys(),
+                            from,
+                            to,
+                            SegmentHeader.BYTES,
+                            directory.keyring().beginSegment()));
             copy = new Segment(header);
             Writes.all(file, header.encode(), 0);
             copyRecords(scan, from, to, crc, copy, file);

@@ -55,7 +55,7 @@ class ClientServiceTest {
         private final long connection;
 
         Client(Cluster cluster, int node) {
-            this(requireNonNull(cluster.transports.get(node)));
+            this((LocalTransport) requireNonNull(cluster.transports.get(node)));
         }
 
         Client(LocalTransport transport) {

@@ -84,7 +84,7 @@ class ClosedLeadersTest {
     @Test
     void a_rolling_restart_under_load_fails_no_request(TestReporter reporter) throws InterruptedException {
         try (Cluster cluster = cluster()) {
-            cluster.timing = cluster.timing.withElection(ELECTION);
+            cluster.timing = cluster.timing.withElectionTimeout(ELECTION);
             for (int id = 1; id <= 3; id++) { // Each node is the leader when it is closed.
                 PaxosNode<Long, Long> node = cluster.node(id);
                 node.transferLeadership(id).join();

@@ -13,6 +13,7 @@ import dev.multipaxos.Snapshot;
 import dev.multipaxos.StateMachine;
 import dev.multipaxos.Timing;
 import dev.multipaxos.spi.DurableStorage;
+import dev.multipaxos.spi.Transport;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
@@ -69,7 +70,7 @@ final class Cluster implements AutoCloseable {
     final Map<Integer, PaxosNode<Long, Long>> nodes = new TreeMap<>();
     final Map<Integer, Counter> counters = new TreeMap<>();
     final Map<Integer, MemoryStorage> disks = new TreeMap<>();
-    final Map<Integer, LocalTransport> transports = new TreeMap<>();
+    final Map<Integer, Transport> transports = new TreeMap<>();
     private final int size;
     Limits limits = Limits.defaults();
     Timing timing = Timing.defaults().withCallDeadline(LONG);
@@ -108,7 +109,7 @@ final class Cluster implements AutoCloseable {
 
     PaxosNode<Long, Long> start(int id, DurableStorage storage) {
         Counter counter = new Counter();
-        LocalTransport transport = (LocalTransport) network.transport(id);
+        Transport transport = network.transport(id);
         PaxosNode<Long, Long> node = PaxosNode.builder(counter, Codec.int64(), Codec.int64())
                 .member(id, membership())
                 .storage(storage)

@@ -176,7 +176,7 @@ class IdentityTest {
             int node = cluster.follower(cluster.awaitLeader());
             PaxosNode<Long, Long> first = cluster.node(node);
             assertServes(first, 1);
-            LocalTransport firstsEnd = requireNonNull(cluster.transports.get(node));
+            LocalTransport firstsEnd = (LocalTransport) requireNonNull(cluster.transports.get(node));
             cluster.network.down(firstsEnd); // The duplicate takes over the node's address.
             try (PaxosNode<Long, Long> twin = cluster.start(node, new MemoryStorage())) {
                 assertStops(twin, Reason.LOST_MEMORY, "started twice");
@@ -313,7 +313,7 @@ class IdentityTest {
             copy("node", "copy");
             PaxosNode<Long, Long> original = cluster.start(3, directory("node"));
             assertServes(original, 2);
-            LocalTransport originalsEnd = requireNonNull(cluster.transports.get(3));
+            LocalTransport originalsEnd = (LocalTransport) requireNonNull(cluster.transports.get(3));
             cluster.network.down(originalsEnd);
             try (PaxosNode<Long, Long> copied = cluster.start(3, directory("copy"))) {
                 assertStops(copied, Reason.OLD_COPY, "another process runs on a copy");

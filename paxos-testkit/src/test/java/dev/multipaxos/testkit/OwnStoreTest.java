@@ -39,7 +39,7 @@ import org.junit.jupiter.api.io.TempDir;
 class OwnStoreTest {
 
     private static final Retention SMALL =
-            Retention.defaults().withSnapshotEveryBytes(2_000).withKeepBytes(0).withUnprovedBytes(0);
+            Retention.defaults().withSnapshotEveryBytes(2_000).withKeepBytes(0).withUnverifiedSnapshotLogBytes(0);
     private static final int SLOTS_DURABLE_AT_ONCE = 7;
 
     /** The durable state of the store. */

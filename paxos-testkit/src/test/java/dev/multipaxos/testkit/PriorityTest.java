@@ -31,7 +31,7 @@ class PriorityTest {
                         .storage(cluster.disk(id))
                         .transport(cluster.network.transport(id))
                         .timing(cluster.timing
-                                .withElection(Duration.ofMillis(200))
+                                .withElectionTimeout(Duration.ofMillis(200))
                                 .withHeartbeat(Duration.ofMillis(20)))
                         .priority(priority)
                         .start());

@@ -37,7 +37,7 @@ class RottenDisksTest {
     private static final Retention ON_DEMAND = Retention.defaults()
             .withSnapshotEveryBytes(0)
             .withKeepBytes(1_000_000)
-            .withUnprovedBytes(0);
+            .withUnverifiedSnapshotLogBytes(0);
 
     /** A storage that reports the corruption that a test injects. */
     private static final class Rotten implements InvocationHandler {

@@ -37,7 +37,7 @@ import org.junit.jupiter.api.Timeout;
 class SnapshotTransfersTest {
 
     private static final Retention ON_DEMAND =
-            Retention.defaults().withSnapshotEveryBytes(0).withKeepBytes(0).withUnprovedBytes(0);
+            Retention.defaults().withSnapshotEveryBytes(0).withKeepBytes(0).withUnverifiedSnapshotLogBytes(0);
 
     /** A counter whose snapshots are padded to several megabytes. */
     @SuppressWarnings("NonAtomicVolatileUpdate") // Only one thread writes.
@@ -207,7 +207,7 @@ class SnapshotTransfersTest {
         retention = Retention.defaults()
                 .withSnapshotEveryBytes(4 << 10)
                 .withKeepBytes(0)
-                .withUnprovedBytes(0);
+                .withUnverifiedSnapshotLogBytes(0);
         bulkIsFull = true;
         transports = id -> {
             Transport under = network.transport(id);
@@ -268,7 +268,7 @@ class SnapshotTransfersTest {
         int[] ports = Ports.free(3);
         members = Membership.of("1=127.0.0.1:" + ports[0], "2=127.0.0.1:" + ports[1], "3=127.0.0.1:" + ports[2]);
         transports = id -> NettyTransport.tcp();
-        timing = Timing.defaults().withElection(Duration.ofSeconds(1)); // Avoids elections on a slow machine.
+        timing = Timing.defaults().withElectionTimeout(Duration.ofSeconds(1)); // Avoids elections on a slow machine.
         retention = ON_DEMAND.withTransferBytesPerSecond(512 << 10); // The transfer lasts several election timeouts.
         PaxosNode<Long, Long> one = leaveThreeBehind();
         int leader = one.status().leader();

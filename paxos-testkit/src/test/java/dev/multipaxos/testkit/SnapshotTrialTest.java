@@ -269,7 +269,7 @@ class SnapshotTrialTest {
         Retention little = Retention.defaults()
                 .withSnapshotEveryBytes(1_000)
                 .withKeepBytes(0)
-                .withUnprovedBytes(4_000);
+                .withUnverifiedSnapshotLogBytes(4_000);
         PaxosNode<Long, Long> node = start(1, 1, Program.RIGHT, little, disks[1]);
         propose(5);
         assertThat(node.snapshot().join()).isPositive();
@@ -385,7 +385,7 @@ class SnapshotTrialTest {
         Retention little = Retention.defaults()
                 .withSnapshotEveryBytes(1_000)
                 .withKeepBytes(0)
-                .withUnprovedBytes(4_000);
+                .withUnverifiedSnapshotLogBytes(4_000);
         start(1, 1, Program.WRITES_NOTHING, little, disks[1]);
         propose(5);
         nodes.get(0).snapshot().join();

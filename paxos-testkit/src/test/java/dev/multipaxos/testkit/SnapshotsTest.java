@@ -217,7 +217,7 @@ class SnapshotsTest extends SummingNodes {
         Retention often = Retention.defaults()
                 .withSnapshotEveryBytes(40_000)
                 .withKeepBytes(0)
-                .withUnprovedBytes(0);
+                .withUnverifiedSnapshotLogBytes(0);
         Path place = directory.resolve("node-1");
         long sum = 0;
         for (int life = 1; life <= 4; life++) {

@@ -37,7 +37,7 @@ final class SteadyLeader {
      * @return the members, in order of their ids
      */
     static <C, R> List<PaxosNode<C, R>> start(Timing usual, BiFunction<Integer, Timing, PaxosNode<C, R>> member) {
-        Timing patient = usual.withElection(ELECTION);
+        Timing patient = usual.withElectionTimeout(ELECTION);
         PaxosNode<C, R> one = member.apply(1, patient);
         PaxosNode<C, R> two = member.apply(2, patient);
         try (PaxosNode<C, R> hasty = member.apply(3, usual)) {

@@ -27,9 +27,9 @@ import org.junit.jupiter.api.AfterEach;
 abstract class SummingNodes {
 
     static final Retention SMALL =
-            Retention.defaults().withSnapshotEveryBytes(2_000).withKeepBytes(0).withUnprovedBytes(0);
+            Retention.defaults().withSnapshotEveryBytes(2_000).withKeepBytes(0).withUnverifiedSnapshotLogBytes(0);
     static final Retention ON_DEMAND =
-            Retention.defaults().withSnapshotEveryBytes(0).withKeepBytes(0).withUnprovedBytes(0);
+            Retention.defaults().withSnapshotEveryBytes(0).withKeepBytes(0).withUnverifiedSnapshotLogBytes(0);
 
     /** A counter whose snapshots can be held up, or fail. */
     @SuppressWarnings("NonAtomicVolatileUpdate") // only the apply thread writes

@@ -179,7 +179,7 @@ class WholeNodesTest {
     @Test
     void lease_reads_on_every_member_see_all_acknowledged_writes_across_leader_changes() {
         try (Cluster cluster = new Cluster(3)) {
-            cluster.timing = cluster.timing.withLease(cluster.timing.election());
+            cluster.timing = cluster.timing.withLease(cluster.timing.electionTimeout());
             cluster.startAll();
             for (int i = 1; i <= 60; i++) {
                 int node = 1 + i % 3;

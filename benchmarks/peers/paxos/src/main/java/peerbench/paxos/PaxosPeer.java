@@ -209,12 +209,12 @@ public final class PaxosPeer implements Peer {
 
     private static Timing timing(Env env) {
         Timing timing = env.flag("lan", false) ? Timing.lan() : Timing.defaults();
-        return env.flag("lease", false) ? timing.withLease(timing.election()) : timing;
+        return env.flag("lease", false) ? timing.withLease(timing.electionTimeout()) : timing;
     }
 
     private static Retention retention(Env env) {
         Retention retention = Retention.defaults();
-        return env.flag("proved", false) ? retention.withUnprovedBytes(0) : retention;
+        return env.flag("proved", false) ? retention.withUnverifiedSnapshotLogBytes(0) : retention;
     }
 
     private static Freshness freshness(Env env) {

@@ -81,7 +81,7 @@ final class BigStateServer implements Callable<Integer> {
                         .withSnapshotEveryBytes(snapshotEveryMib << 20)
                         .withKeepBytes(0)
                         .withTransferBytesPerSecond(transferMibPerSecond << 20)
-                        .withUnprovedBytes((16 * snapshotEveryMib) << 20))
+                        .withUnverifiedSnapshotLogBytes((16 * snapshotEveryMib) << 20))
                 .listener(new NodeListener() {
                     @Override
                     public void stopped(Throwable cause) {

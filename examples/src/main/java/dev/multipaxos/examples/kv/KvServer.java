@@ -221,8 +221,8 @@ final class KvServer implements Callable<Integer> {
                 .retention(Retention.defaults()
                         .withSnapshotEveryBytes(snapshotEveryMib << 20)
                         .withKeepBytes(keepMib << 20)
-                        .withUnprovedBytes(0)) // Tests verify that the snapshots can be restored.
-                .timing(lease ? timing.withLease(timing.election()) : timing)
+                        .withUnverifiedSnapshotLogBytes(0)) // Tests verify that the snapshots can be restored.
+                .timing(lease ? timing.withLease(timing.electionTimeout()) : timing)
                 .listener(new NodeListener() {
                     @Override
                     public void stopped(Throwable cause) {

@@ -18,6 +18,7 @@ import java.nio.file.Path;
  * A member process that prints one line for each line of its input, and exits when its input ends. It uses only the API
  * of the earliest library version that it runs with.
  */
+@SuppressWarnings("deprecation") // Earlier versions have only the deprecated names.
 final class LanesMember {
 
     private LanesMember() {}

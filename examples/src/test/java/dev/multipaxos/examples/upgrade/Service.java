@@ -15,6 +15,7 @@ import java.util.stream.Collectors;
  * A server and a client that store {@link Lanes lanes} with one feature of the library. Services are compiled for each
  * earlier version that has hosts, SQL and ranges, so they may use only the API of the first such version.
  */
+@SuppressWarnings("deprecation") // Earlier versions have only the deprecated names.
 interface Service {
 
     Duration DEADLINE = Duration.ofSeconds(90);

@@ -43,7 +43,7 @@ final class Balance {
     Balance(HostParts host, Peers peers) {
         this.host = host;
         this.peers = peers;
-        this.electionNanos = host.timing().election().toNanos();
+        this.electionNanos = host.timing().electionTimeout().toNanos();
     }
 
     /** {@return the total weight of the groups that this host leads} */

@@ -164,7 +164,8 @@ final class HostLoop implements Job, Hosting.Host {
                 balance.load(),
                 !space.isFull()
                         && writingNanos()
-                                < HANG_ELECTIONS * parts.timing().election().toNanos());
+                                < HANG_ELECTIONS
+                                        * parts.timing().electionTimeout().toNanos());
         isDiskWell = peers.isAble() && space.level() == DiskSpace.Level.PLENTY;
         catalog.look();
         if (space.level() != room || isRoomDisputed) {

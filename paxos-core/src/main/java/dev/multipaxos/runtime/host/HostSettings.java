@@ -50,6 +50,6 @@ public record HostSettings(
      * restored.
      */
     Retention nodeRetention() {
-        return retention.withSnapshotEveryBytes(0).withUnprovedBytes(0);
+        return retention.withSnapshotEveryBytes(0).withUnverifiedSnapshotLogBytes(0);
     }
 }

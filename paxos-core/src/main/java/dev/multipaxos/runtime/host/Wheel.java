@@ -65,7 +65,7 @@ final class Wheel {
         this.time = time;
         this.tickNanos = timing.tick().toNanos();
         this.nowNanos = time.nanoTime();
-        this.lingerNanos = LINGER_ELECTIONS * timing.election().toNanos();
+        this.lingerNanos = LINGER_ELECTIONS * timing.electionTimeout().toNanos();
         this.intervalNanos = timing.heartbeat().toNanos();
     }
 

@@ -39,7 +39,7 @@ final class Trial {
     Trial(int self, Retention retention, boolean isOn, boolean proved, boolean failed, long position) {
         this.self = self;
         this.retention = retention;
-        this.isOn = isOn && retention.unprovedBytes() > 0;
+        this.isOn = isOn && retention.unverifiedSnapshotLogBytes() > 0;
         this.proved = proved;
         this.failed = failed;
         this.begunPosition = position;
@@ -103,10 +103,10 @@ final class Trial {
     /** Ends the period if too much journal has accumulated after the latest promoted snapshot. */
     void endIfLong(long position) {
         long usual = retention.snapshotEveryBytes() + retention.keepBytes();
-        long most = proved ? usual : usual + retention.unprovedBytes();
+        long most = proved ? usual : usual + retention.unverifiedSnapshotLogBytes();
         if (position - begunPosition > most) {
             end("more than " + most + " bytes of log have accumulated (Retention.unprovedBytes is "
-                    + retention.unprovedBytes() + ")");
+                    + retention.unverifiedSnapshotLogBytes() + ")");
         }
     }
 

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 
 /** Tests when a node takes a snapshot, and how far it then trims the journal. */
 class OwnSnapshotsTest {
-    private static final Retention NO_TRIAL = RETENTION.withUnprovedBytes(0);
+    private static final Retention NO_TRIAL = RETENTION.withUnverifiedSnapshotLogBytes(0);
 
     private final SnapshotsInMemory store = new SnapshotsInMemory();
 

@@ -58,7 +58,7 @@ final class SnapshottingNode implements SnapshotEvents, ExecutionEvents {
     static final Retention RETENTION = Retention.defaults()
             .withSnapshotEveryBytes(1_000)
             .withKeepBytes(500)
-            .withUnprovedBytes(4_000);
+            .withUnverifiedSnapshotLogBytes(4_000);
 
     static final Past NEW = new Past(Snapshots.View.NONE, 0, 0, 0, -1);
 

@@ -40,7 +40,7 @@ final class SimulatedListener implements NodeListener {
 
     /** Fails the run: all nodes execute the same log with a correct state machine, so they must not diverge. */
     @Override
-    public void copiesDiffer(String what) {
+    public void divergenceDetected(String what) {
         throw new AssertionError("copies: " + what);
     }
 

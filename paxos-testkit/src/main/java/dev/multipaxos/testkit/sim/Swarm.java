@@ -410,7 +410,7 @@ record Swarm(
         return Timing.defaults()
                 .withTick(tick)
                 .withHeartbeat(tick.multipliedBy(parameters.heartbeatTicks()))
-                .withElection(tick.multipliedBy(parameters.electionTicks()))
+                .withElectionTimeout(tick.multipliedBy(parameters.electionTicks()))
                 .withCallDeadline(tick.multipliedBy(40L * parameters.electionTicks()))
                 .withLease(Duration.ofNanos(parameters.leaseNanos()));
     }

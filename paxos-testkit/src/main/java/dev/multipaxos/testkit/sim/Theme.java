@@ -82,7 +82,7 @@ enum Theme {
                 .withSnapshotEveryBytes(snapshotEveryBytes)
                 .withKeepBytes(keepBytes)
                 .withTransferBytesPerSecond(transferBytesPerSecond)
-                .withUnprovedBytes(16 * (snapshotEveryBytes + keepBytes)); // the default is for real disks
+                .withUnverifiedSnapshotLogBytes(16 * (snapshotEveryBytes + keepBytes)); // the default is for real disks
     }
 
     /** {@return the padding added to a snapshot} */

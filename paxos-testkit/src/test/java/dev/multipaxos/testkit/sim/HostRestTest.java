@@ -16,7 +16,7 @@ class HostRestTest {
 
     private void foundWithLongTicks() {
         Duration tick = Duration.ofMillis(500);
-        world.timing = world.timing.withTick(tick).withHeartbeat(tick).withElection(tick.multipliedBy(4));
+        world.timing = world.timing.withTick(tick).withHeartbeat(tick).withElectionTimeout(tick.multipliedBy(4));
         world.found(3);
     }
 

@@ -20,7 +20,7 @@ class HostSessionOutageTest {
     @BeforeEach
     void openSessions() {
         Duration tick = Duration.ofMillis(500);
-        world.timing = world.timing.withTick(tick).withHeartbeat(tick).withElection(tick.multipliedBy(4));
+        world.timing = world.timing.withTick(tick).withHeartbeat(tick).withElectionTimeout(tick.multipliedBy(4));
         world.found(3);
         group = world.create(Ledger.Kind.HOLDING, GROUP);
         world.all().forEach(this::propose);

@@ -46,7 +46,7 @@ final class SteppedCluster {
 
     private static final Duration TICK = Duration.ofSeconds(1);
     private static final Timing TIMING =
-            Timing.defaults().withTick(TICK).withHeartbeat(TICK).withElection(TICK.multipliedBy(4));
+            Timing.defaults().withTick(TICK).withHeartbeat(TICK).withElectionTimeout(TICK.multipliedBy(4));
     private static final int SEGMENT_BYTES = 64 << 10;
 
     /** Adds each command to a sum and returns the new sum. */
@@ -109,7 +109,7 @@ final class SteppedCluster {
                             false,
                             new NodeListener() {
                                 @Override
-                                public void copiesDiffer(String what) {
+                                public void divergenceDetected(String what) {
                                     differences.add(what);
                                 }
                             },

@@ -84,7 +84,7 @@ final class SteppedHosts implements TimeSource {
     }
 
     Duration elections(int count) {
-        return timing.election().multipliedBy(count);
+        return timing.electionTimeout().multipliedBy(count);
     }
 
     void pass(Duration time) {

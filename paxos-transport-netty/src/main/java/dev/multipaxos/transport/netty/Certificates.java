@@ -34,7 +34,7 @@ final class Certificates implements AutoCloseable {
     /** The maximum wait for the TLS close notification to be flushed to a peer that does not read it. */
     private static final long LAST_WORDS_MILLIS_MAX = 500;
 
-    private final Tls settings;
+    private final TlsSettings settings;
     private final TlsThreads threads;
     private final ExpiryWarnings warnings = new ExpiryWarnings(LOG);
     private volatile InUse inUse;
@@ -54,7 +54,7 @@ final class Certificates implements AutoCloseable {
      * @param threadNames the name for the threads that do the slow TLS work
      * @throws IOException if a file is invalid; the message names the file and the remedy
      */
-    Certificates(Tls settings, String threadNames) throws IOException {
+    Certificates(TlsSettings settings, String threadNames) throws IOException {
         this.settings = settings;
         this.threads = new TlsThreads(threadNames);
         this.contents = contents();

@@ -33,7 +33,7 @@ final class ClientThread {
         void hangUp();
     }
 
-    private static final Logger LOG = LoggerFactory.getLogger(PaxosClient.class);
+    private static final Logger LOG = LoggerFactory.getLogger("dev.multipaxos.transport.netty.PaxosClient");
     private static final long LAST_WORDS_MILLIS_MAX = 500;
     private static final long LOOK_MILLIS = 50;
 

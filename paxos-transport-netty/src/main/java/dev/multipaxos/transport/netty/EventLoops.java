@@ -145,7 +145,7 @@ final class EventLoops implements AutoCloseable {
         };
     }
 
-    ServerBootstrap server(Accepted forAccepted) {
+    ServerBootstrap server(ChannelHandler forAccepted) {
         Class<? extends ServerChannel> type = epoll ? EpollServerSocketChannel.class : NioServerSocketChannel.class;
         return new ServerBootstrap()
                 .group(group)

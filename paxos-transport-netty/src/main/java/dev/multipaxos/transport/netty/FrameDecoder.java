@@ -17,6 +17,9 @@ import java.util.zip.CRC32C;
  */
 final class FrameDecoder extends ByteToMessageDecoder {
 
+    private static final int TLS_HANDSHAKE = 0x16;
+    private static final int TLS_MAJOR_VERSION = 3;
+
     private final CRC32C crc = new CRC32C();
     private int bodyBytesMax = Frame.HELLO_BYTES_MAX;
     private boolean broken;
@@ -54,7 +57,7 @@ final class FrameDecoder extends ByteToMessageDecoder {
             throw broken("announced a frame of " + length + " bytes, below the minimum of " + Frame.OVERHEAD_BYTES
                     + ": this is a different protocol");
         }
-        if (length - Frame.OVERHEAD_BYTES > bodyBytesMax && FirstBytes.areTls(in)) {
+        if (length - Frame.OVERHEAD_BYTES > bodyBytesMax && beginsWithTls(in)) {
             broken = true;
             throw new FrameException(
                     "started a TLS handshake, but this port does not use TLS: configure certificates on"
@@ -90,5 +93,16 @@ final class FrameDecoder extends ByteToMessageDecoder {
     private FrameException broken(String message) {
         broken = true;
         return new FrameException(message);
+    }
+
+    /**
+     * {@return whether the bytes start a TLS handshake} Read as a frame, the same bytes would announce 350 MiB before
+     * the hello, so the two cannot be confused.
+     *
+     * @param in at least two bytes
+     */
+    static boolean beginsWithTls(ByteBuf in) {
+        int at = in.readerIndex();
+        return in.getUnsignedByte(at) == TLS_HANDSHAKE && in.getUnsignedByte(at + 1) == TLS_MAJOR_VERSION;
     }
 }

@@ -128,7 +128,7 @@ public final class NettyTransport implements Transport {
     /** {@return the certificates, which are loaded on first use; null without TLS} */
     synchronized @Nullable Certificates loadCertificates() throws IOException {
         if (certificates == null && tls != null) {
-            certificates = new Certificates(tls, "paxos-netty-tls");
+            certificates = new Certificates(tls.settings(), "paxos-netty-tls");
         }
         return certificates;
     }

@@ -568,7 +568,7 @@ public final class PaxosClient<C, R> implements AutoCloseable {
             check(problems, group >= 1, "group " + group + " must be positive");
             Certificates certificates = null;
             try {
-                certificates = tls == null ? null : new Certificates(tls, "paxos-client-tls");
+                certificates = tls == null ? null : new Certificates(tls.settings(), "paxos-client-tls");
             } catch (IOException e) {
                 problems.add(String.valueOf(e.getMessage()));
             }

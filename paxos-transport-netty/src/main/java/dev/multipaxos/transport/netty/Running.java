@@ -19,7 +19,7 @@ import org.slf4j.event.Level;
  */
 record Running(Channel listening, Accepted accepted, PeerLink.Shared links) {
 
-    private static final Logger LOG = LoggerFactory.getLogger(NettyTransport.class);
+    private static final Logger LOG = LoggerFactory.getLogger("dev.multipaxos.transport.netty.NettyTransport");
 
     /**
      * Starts listening on an address.

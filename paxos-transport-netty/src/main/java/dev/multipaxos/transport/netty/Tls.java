@@ -84,15 +84,7 @@ public final class Tls {
         return changed;
     }
 
-    TlsFiles files() {
-        return files;
-    }
-
-    boolean plainToo() {
-        return plainToo;
-    }
-
-    Duration checkEvery() {
-        return checkEvery;
+    TlsSettings settings() {
+        return new TlsSettings(files, plainToo, checkEvery);
     }
 }

@@ -41,14 +41,14 @@ class TlsFilesTest {
     private Path directory;
 
     private static InUse read(Tls tls) throws IOException {
-        try (Certificates certificates = new Certificates(tls, "tls-test")) {
+        try (Certificates certificates = new Certificates(tls.settings(), "tls-test")) {
             assertThat(certificates.own()).isNotNull();
         }
         List<byte[]> contents = new ArrayList<>();
-        for (Path file : tls.files().paths()) {
+        for (Path file : tls.settings().files().paths()) {
             contents.add(Files.readAllBytes(file));
         }
-        return InUse.of(tls.files(), contents);
+        return InUse.of(tls.settings().files(), contents);
     }
 
     private void fails(Tls tls, String... texts) {
@@ -124,7 +124,7 @@ class TlsFilesTest {
                 text -> (text.strip() + text.strip()).getBytes(StandardCharsets.UTF_8));
         for (Function<String, byte[]> form : forms) {
             Tls tls = signed.files(directory, authority);
-            for (Path file : tls.files().paths()) {
+            for (Path file : tls.settings().files().paths()) {
                 Files.write(file, form.apply(Files.readString(file)));
             }
             assertThat(read(tls).credentials().chain()).containsExactly(signed.certificate());
@@ -225,8 +225,10 @@ class TlsFilesTest {
         for (String type : List.of("PKCS12", "JKS")) {
             Files.write(
                     file,
-                    Files.readAllBytes(
-                            keyStore(type, "secret", "secret", true).files().certificateFile()));
+                    Files.readAllBytes(keyStore(type, "secret", "secret", true)
+                            .settings()
+                            .files()
+                            .certificateFile()));
             fails(tls, "cert.pem has no certificate: it is a key store");
         }
     }
